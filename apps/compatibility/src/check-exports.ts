@@ -2,7 +2,14 @@
 import { join } from 'node:path';
 import ts from 'typescript';
 import type { Break } from './break.ts';
-import { exportsOf, findEntryPoints, isRuntimeExport, loadProgram, resolveAlias } from './entry-points.ts';
+import {
+  exportsOf,
+  findEntryPoints,
+  isRuntimeExport,
+  loadSources,
+  resolveAlias,
+  type SourceCheck,
+} from './entry-points.ts';
 import { buildProbes, type Probe } from './probe.ts';
 import { TypeComparison } from './type-comparison.ts';
 
@@ -11,6 +18,15 @@ export type ExportReports = ReadonlyMap<string, string>;
 
 /** The breaks of each release, in the order of `releases`. All releases share one compiler run. */
 export function checkExports(checkout: string, releases: readonly ExportReports[]): Break[][] {
+  const check = planExportCheck(checkout, releases);
+  return check.run(loadSources(checkout, [check]));
+}
+
+/** Prepares {@link checkExports} for a shared program. */
+export function planExportCheck(
+  checkout: string,
+  releases: readonly ExportReports[],
+): SourceCheck<Break[][]> {
   const entryPoints = findEntryPoints(checkout, '@ringwatch/source');
   const modules = releases.map((reports, release) =>
     Array.from(reports, ([specifier, report], i) => {
@@ -21,20 +37,21 @@ export function checkExports(checkout: string, releases: readonly ExportReports[
     }),
   );
   const overlay = new Map(modules.flat().map(({ path, source }) => [path, source]));
-  const program = loadProgram(checkout, '@ringwatch/source', overlay);
-  return modules.map((release) =>
-    release.flatMap(({ specifier, entryPoint, path, probes }) => {
-      if (entryPoint === undefined) return [{ item: specifier, problem: 'entry point removed' }];
-      const exported = new Map(exportsOf(program, entryPoint).map((symbol) => [symbol.name, symbol]));
-      const functions = program.getSourceFile(path)?.statements.filter(ts.isFunctionDeclaration) ?? [];
-      const breaks = probes.flatMap((probe) => {
-        const declaration = functions.find(({ name }) => name?.text === probe.id);
-        const item = `${specifier} ${probe.exportName}`;
-        return runProbe(program.getTypeChecker(), item, probe, declaration, exported.get(probe.exportName));
-      });
-      return [...new Map(breaks.map((one) => [one.item, one])).values()];
-    }),
-  );
+  const run = (program: ts.Program): Break[][] =>
+    modules.map((release) =>
+      release.flatMap(({ specifier, entryPoint, path, probes }) => {
+        if (entryPoint === undefined) return [{ item: specifier, problem: 'entry point removed' }];
+        const exported = new Map(exportsOf(program, entryPoint).map((symbol) => [symbol.name, symbol]));
+        const functions = program.getSourceFile(path)?.statements.filter(ts.isFunctionDeclaration) ?? [];
+        const breaks = probes.flatMap((probe) => {
+          const declaration = functions.find(({ name }) => name?.text === probe.id);
+          const item = `${specifier} ${probe.exportName}`;
+          return runProbe(program.getTypeChecker(), item, probe, declaration, exported.get(probe.exportName));
+        });
+        return [...new Map(breaks.map((one) => [one.item, one])).values()];
+      }),
+    );
+  return { overlay, run };
 }
 
 function runProbe(

@@ -74,10 +74,26 @@ export function loadProgram(
     getCurrentDirectory: () => checkout,
     getSourceFile(path, version) {
       const text = overlay.get(path) ?? ts.sys.readFile(path);
-      return text === undefined ? undefined : ts.createSourceFile(path, text, version, true);
+      if (text === undefined) return undefined;
+      const parsing = typeof version === 'object' ? version : { languageVersion: version };
+      // No check reads the comments of third-party declarations.
+      const { ParseAll, ParseNone } = ts.JSDocParsingMode;
+      const jsDocParsingMode = path.includes('/node_modules/') ? ParseNone : ParseAll;
+      return ts.createSourceFile(path, text, { ...parsing, jsDocParsingMode }, true);
     },
   };
   return ts.createProgram([...entryPoints.map(({ file }) => file), ...overlay.keys()], options, host);
+}
+
+/** A check of the sources. Several checks can share one program that has all their overlays. */
+export interface SourceCheck<Result> {
+  /** The modules that the check adds to the program, by absolute path. */
+  readonly overlay: ReadonlyMap<string, string>;
+  run(program: ts.Program): Result;
+}
+
+export function loadSources(checkout: string, checks: readonly SourceCheck<unknown>[]): ts.Program {
+  return loadProgram(checkout, '@ringwatch/source', new Map(checks.flatMap(({ overlay }) => [...overlay])));
 }
 
 /** The exports of a loaded entry point. Re-exports are aliases; see {@link resolveAlias}. */

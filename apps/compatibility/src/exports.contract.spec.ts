@@ -3,9 +3,9 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { IS_FULL } from '../../../tools/services/seeds.mjs';
 import { ACCEPTED_BREAKS, findUnexpected } from './accepted-breaks.ts';
 import type { Break } from './break.ts';
-import { checkExports } from './check-exports.ts';
-import { FROZEN_RELEASE } from './entry-points.ts';
-import { findAdditions } from './frozen-surface.ts';
+import { planExportCheck } from './check-exports.ts';
+import { FROZEN_RELEASE, loadSources } from './entry-points.ts';
+import { planAdditionCheck } from './frozen-surface.ts';
 import { checkProtobuf, PROTO_FOLDER } from './protobuf.ts';
 import { CHECKOUT, readReleases, type Release } from './release.ts';
 
@@ -14,17 +14,19 @@ const COMPILE_TIMEOUT_MS = 300_000;
 /** Each release was checked against its predecessors, so `npm test` omits the releases before the freeze. */
 const releases = readReleases().filter(({ name }) => IS_FULL || !EARLY_RELEASES.has(name));
 let breaks: Break[][];
+let additions: string[];
 
 beforeAll(() => {
-  breaks = checkExports(
-    CHECKOUT,
-    releases.map(({ exports }) => exports),
-  );
+  const reports = releases.map(({ exports }) => exports);
+  const frozen = releases.find(({ name }) => name === FROZEN_RELEASE) as Release;
+  const exportCheck = planExportCheck(CHECKOUT, reports);
+  const additionCheck = planAdditionCheck(CHECKOUT, frozen.exports);
+  const program = loadSources(CHECKOUT, [exportCheck, additionCheck]);
+  breaks = exportCheck.run(program);
+  additions = additionCheck.run(program);
 }, COMPILE_TIMEOUT_MS);
 
-test('the frozen surface has no additions', { timeout: COMPILE_TIMEOUT_MS }, () => {
-  const { exports } = releases.find(({ name }) => name === FROZEN_RELEASE) as Release;
-  const additions = findAdditions(CHECKOUT, exports);
+test('the frozen surface has no additions', () => {
   expect(additions, 'export a function or another class from an /internal subpath instead').toEqual([]);
 });
 

@@ -5,12 +5,25 @@
 import { join } from 'node:path';
 import ts from 'typescript';
 import type { ExportReports } from './check-exports.ts';
-import { exportsOf, findEntryPoints, loadProgram, resolveAlias, type EntryPoint } from './entry-points.ts';
+import {
+  exportsOf,
+  findEntryPoints,
+  loadSources,
+  resolveAlias,
+  type EntryPoint,
+  type SourceCheck,
+} from './entry-points.ts';
 
 const INTERNAL_NOTE = /no\s+compatibility\s+promise/;
 
 /** Returns the names of the forbidden items that the sources of `checkout` have and `reports` lack. */
 export function findAdditions(checkout: string, reports: ExportReports): string[] {
+  const check = planAdditionCheck(checkout, reports);
+  return check.run(loadSources(checkout, [check]));
+}
+
+/** Prepares {@link findAdditions} for a shared program. */
+export function planAdditionCheck(checkout: string, reports: ExportReports): SourceCheck<string[]> {
   const modules = findEntryPoints(checkout, '@ringwatch/source').map((current, i) => ({
     current,
     recorded: { ...current, file: join(current.folder, `recorded-${i}.d.mts`) },
@@ -18,16 +31,17 @@ export function findAdditions(checkout: string, reports: ExportReports): string[
   const overlay = new Map(
     modules.map(({ recorded }) => [recorded.file, reports.get(recorded.specifier) ?? '']),
   );
-  const program = loadProgram(checkout, '@ringwatch/source', overlay);
-  return modules.flatMap(({ current, recorded }) => {
-    const { specifier, isFrozen } = current;
-    if (isFrozen && !reports.has(specifier)) return [specifier];
-    const released = listItems(program, recorded);
-    return [...listItems(program, current)]
-      .filter(([name]) => !released.has(name))
-      .filter(([, symbol]) => isFrozen || isDocumentedAsInternal(program.getTypeChecker(), symbol))
-      .map(([name]) => `${specifier} ${name}`);
-  });
+  const run = (program: ts.Program): string[] =>
+    modules.flatMap(({ current, recorded }) => {
+      const { specifier, isFrozen } = current;
+      if (isFrozen && !reports.has(specifier)) return [specifier];
+      const released = listItems(program, recorded);
+      return [...listItems(program, current)]
+        .filter(([name]) => !released.has(name))
+        .filter(([, symbol]) => isFrozen || isDocumentedAsInternal(program.getTypeChecker(), symbol))
+        .map(([name]) => `${specifier} ${name}`);
+    });
+  return { overlay, run };
 }
 
 /** Returns the exports and the members of the exported classes, inherited members included, by name. */

@@ -5,7 +5,7 @@ import { globSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { Client, credentials, status, type ServiceDefinition, type StatusObject } from '@grpc/grpc-js';
-import { loadSync } from '@grpc/proto-loader';
+import { loadSync, type PackageDefinition } from '@grpc/proto-loader';
 import { BASE_ENV, bundleOf, type App } from '../programs.ts';
 import { PROTO_FOLDER } from '../protobuf.ts';
 import { toRelativeTimes } from './base-time.ts';
@@ -47,6 +47,7 @@ export const SINCE_0_2 = { absentIn: ['0eb16cb'] } as const;
 
 const CALL_TIMEOUT_MS = 60_000;
 const RECORDED_HEADERS = ['content-type', 'etag', 'retry-after', 'www-authenticate'];
+const definitionsByFolder = new Map<string, PackageDefinition>();
 
 /** @param route a method and a path, such as `GET /readyz`. */
 export function httpCall(app: App, route: string, options: HttpOptions = {}): Call {
@@ -124,17 +125,22 @@ function declareCall(subject: string, options: CallOptions, run: Call['run']): C
 function loadMethod(checkout: string, rpc: string): ServiceDefinition[string] {
   const [service, name = ''] = rpc.split('/');
   const folder = join(checkout, PROTO_FOLDER);
+  const definitions = definitionsByFolder.get(folder) ?? loadDefinitions(folder);
+  definitionsByFolder.set(folder, definitions);
+  const method = (definitions[`ringwatch.v1.${service}`] as ServiceDefinition)[name];
+  if (method === undefined) throw new Error(`cannot call ${rpc}: ${folder} does not define it`);
+  return method;
+}
+
+function loadDefinitions(folder: string): PackageDefinition {
   const files = globSync('ringwatch/v1/{config,ingest,monitor}.proto', { cwd: folder });
-  const definitions = loadSync(files, {
+  return loadSync(files, {
     includeDirs: [folder],
     longs: Number,
     enums: String,
     bytes: String,
     defaults: true,
   });
-  const method = (definitions[`ringwatch.v1.${service}`] as ServiceDefinition)[name];
-  if (method === undefined) throw new Error(`cannot call ${rpc}: ${folder} does not define it`);
-  return method;
 }
 
 /** Parses JSON or JSON lines. Other output is meant for people, and yields undefined. */
