@@ -1,11 +1,18 @@
 import { Fault } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
+import { IS_FULL } from '../../../../tools/services/seeds.mjs';
 import { ConfigWriter, MemoryCopy, SourceOfTruth, type FamilyValue } from '../index.ts';
 import { observedWriter, type OpenKv } from '../write/writer.suite.ts';
 import { FAMILY_BYTES_MAX, FAMILY_HISTORY_BYTES_MAX } from './dashboard-quota.ts';
 
 const family = 'dashboards';
 const LARGEST_BYTES = 220 * 1024;
+/** The bytes of a dashboard, and the number of versions that its history keeps. */
+const KEPT_VERSIONS: readonly [number, number][] = [
+  [130_000, 16],
+  [189_000, 11],
+  [LARGEST_BYTES, 9],
+];
 const SLOW = { timeout: 180_000 };
 
 function dashboardOf(title: string, bytes = 100): FamilyValue<typeof family> {
@@ -54,20 +61,20 @@ export function dashboardsContract(open: OpenKv): void {
     await expect(writer.apply(await lenient.plan({ documents }))).rejects.toThrow('bad panel');
   });
 
-  test.each([
-    [130_000, 16],
-    [189_000, 11],
-    [LARGEST_BYTES, 9],
-  ])('a dashboard of %i bytes keeps %i versions, and rolls back', SLOW, async (bytes, kept) => {
-    const { writer } = observedWriter(await open());
-    const { document } = await writer.put(family, 'a', dashboardOf('first', bytes));
-    for (let at = 1; at < kept; at++) await writer.put(family, 'a', dashboardOf(`${at}`, bytes));
-    await writer.rollback(family, 'a', document.version);
-    const versions = await writer.history(family, 'a');
-    expect(versions).toHaveLength(kept);
-    expect(versions[0]?.value).toHaveProperty('title', 'first');
-    expect(versions.at(-1)?.value).toHaveProperty('title', '1');
-  });
+  test.each(IS_FULL ? KEPT_VERSIONS : KEPT_VERSIONS.slice(1))(
+    'a dashboard of %i bytes keeps %i versions, and rolls back',
+    SLOW,
+    async (bytes, kept) => {
+      const { writer } = observedWriter(await open());
+      const { document } = await writer.put(family, 'a', dashboardOf('first', bytes));
+      for (let at = 1; at < kept; at++) await writer.put(family, 'a', dashboardOf(`${at}`, bytes));
+      await writer.rollback(family, 'a', document.version);
+      const versions = await writer.history(family, 'a');
+      expect(versions).toHaveLength(kept);
+      expect(versions[0]?.value).toHaveProperty('title', 'first');
+      expect(versions.at(-1)?.value).toHaveProperty('title', '1');
+    },
+  );
 
   capacityContract(open);
 }

@@ -10,6 +10,7 @@ import { Consul, EmbeddedConsul, serveConsul, type ConsulDiscovery } from '@ring
 import { Redis } from 'ioredis';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { startConsul, startRedis, testServer } from '../../../../tools/services/index.mjs';
+import { IS_FULL } from '../../../../tools/services/seeds.mjs';
 import { ConfigStore, RedisCopy, type ConfigReader } from '../index.ts';
 import { startCountingProxy } from './counting-proxy.suite.ts';
 
@@ -102,7 +103,10 @@ async function changeRoute(store: ConfigStore, consumer: Consumer, db: string): 
 const isAvailable = testServer('redis').available && testServer('consul').available;
 
 describe.skipIf(!isAvailable).each(['real', 'embedded'])('the consumer on the %s Consul', (kind) => {
-  test.for(['dual', 'redis-first'])(
+  // In redis-first the consumer reads Redis, so one kind of Consul suffices for `npm test`.
+  const hasRedisFirst = IS_FULL || kind === 'real';
+
+  test.for(hasRedisFirst ? ['dual', 'redis-first'] : ['dual'])(
     'outlives both stores in %s',
     { timeout: TEST_MS },
     async (mode, context) => {
@@ -127,7 +131,8 @@ describe.skipIf(!isAvailable).each(['real', 'embedded'])('the consumer on the %s
     },
   );
 
-  test('makes no KV request in redis-first', { timeout: TEST_MS + QUIET_MS }, async (context) => {
+  const quiet = { timeout: TEST_MS + QUIET_MS, tags: hasRedisFirst ? [] : ['full'] };
+  test('makes no KV request in redis-first', quiet, async (context) => {
     const { redis, consul, proxy, store, startConsumer, switchToRedisFirst } = await openSystem(kind);
     await switchToRedisFirst();
     const consumer = await startConsumer();

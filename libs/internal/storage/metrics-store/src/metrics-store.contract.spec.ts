@@ -11,6 +11,7 @@ import { describeMetricsStore, FOR_A_MINUTE, lasting } from './metrics-store.sui
 import { checkAgainstModel } from './metrics-store-model.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';
 import { startRedis, testServer } from '../../../../../tools/services/index.mjs';
+import { IS_FULL } from '../../../../../tools/services/seeds.mjs';
 
 const redis = testServer('redis');
 const prefix = `store-${process.pid}`;
@@ -29,13 +30,16 @@ describe.runIf(redis.available)(`redis${why}`, () => {
 
   describeMetricsStore('redis, json', async () => store('json', 'bare'));
   describeMetricsStore('redis, columns', async () => store('columns', 'bare'));
-  describeMetricsStore('redis, json, keys tagged for a cluster', async () => store('json', 'tagged'));
+  // redis-modes.contract.spec.ts runs the contract with tagged keys on a real cluster.
+  if (IS_FULL)
+    describeMetricsStore('redis, json, keys tagged for a cluster', async () => store('json', 'tagged'));
   const history = (profile: 'bare' | 'tagged', clock?: FakeClock): RedisHistory => {
     const keyspace = new Keyspace({ profile, prefix: `${prefix}-packed-${profile}` });
     return RedisHistory.open({ url, keyspace, ...(clock && { clock }) });
   };
   describeMetricsStore('redis, packed', async () => history('bare'));
-  describeMetricsStore('redis, packed, keys tagged for a cluster', async () => history('tagged'));
+  if (IS_FULL)
+    describeMetricsStore('redis, packed, keys tagged for a cluster', async () => history('tagged'));
 
   test('packed history matches the model while windows end, merge and expire', async () => {
     const clock = new FakeClock();

@@ -101,6 +101,21 @@ test('a hung thread is terminated despite new work, and the store packs instead'
   for (const batches of [packed, later]) expect(await batches).toEqual(batchesOf(reports, 600));
 });
 
+async function storyOf(store: MetricsStore): Promise<readonly string[]> {
+  const story: string[] = [];
+  for (const seed of [1, 2, 1]) {
+    const outcomes = await store.write(anyReports(new SeededRandom(seed)), OPTIONS);
+    story.push(...outcomes.map((outcome) => (typeof outcome === 'string' ? outcome : 'conflict')));
+  }
+  for (let host = 0; host < 100; host++) {
+    const { reports } = await store.range(`host-${host}`, 0, Infinity, Infinity);
+    story.push(...reports.map((report) => encodeJsonReport(report).toString()));
+  }
+  return story;
+}
+
+let expectedStory: Promise<readonly string[]> | undefined;
+
 test.each([
   { thread: 'works', url: workerUrl },
   { thread: 'throws', url: programOf('throw new Error("broken")') },
@@ -115,18 +130,7 @@ test.each([
       workerUrl: url,
     });
     onTestFinished(() => store.close());
-    const storyOf = async (one: MetricsStore): Promise<readonly string[]> => {
-      const story: string[] = [];
-      for (const seed of [1, 2, 1]) {
-        const outcomes = await one.write(anyReports(new SeededRandom(seed)), OPTIONS);
-        story.push(...outcomes.map((outcome) => (typeof outcome === 'string' ? outcome : 'conflict')));
-      }
-      for (let host = 0; host < 100; host++) {
-        const { reports } = await one.range(`host-${host}`, 0, Infinity, Infinity);
-        story.push(...reports.map((report) => encodeJsonReport(report).toString()));
-      }
-      return story;
-    };
-    expect(await storyOf(store)).toEqual(await storyOf(new MemoryStore(clock)));
+    expectedStory ??= storyOf(new MemoryStore(new FakeClock(NOW_MS)));
+    expect(await storyOf(store)).toEqual(await expectedStory);
   },
 );

@@ -10,6 +10,7 @@ import {
   type ServerGroup,
   testServer,
 } from '../../../../../../tools/services/index.mjs';
+import { IS_FULL } from '../../../../../../tools/services/seeds.mjs';
 import { describeMetricsStore, FOR_A_MINUTE } from '../metrics-store.suite.ts';
 import { describePageStore, redisPageStore } from '../page-store.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';
@@ -36,7 +37,9 @@ describe.skipIf(!available).each([
     return store;
   };
 
-  describeMetricsStore(`redis ${name}`, () => open('contract'));
+  // A Sentinel's primary is a single server, on which other specs run the contracts of reports and pages.
+  const hasAllContracts = IS_FULL || profile === 'tagged';
+  if (hasAllContracts) describeMetricsStore(`redis ${name}`, () => open('contract'));
   describeMetricsStore(`redis ${name}, packed`, async () => {
     const store = RedisHistory.open({
       url: group.url,
@@ -46,7 +49,8 @@ describe.skipIf(!available).each([
     return store;
   });
 
-  describePageStore(`redis ${name}`, (clock) => redisPageStore(group.url, profile, clock), 3);
+  if (hasAllContracts)
+    describePageStore(`redis ${name}`, (clock) => redisPageStore(group.url, profile, clock), 3);
 
   test('stores watermarks, and detects that a single server was emptied', async () => {
     const store = await open('state');
