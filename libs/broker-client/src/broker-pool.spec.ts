@@ -3,6 +3,7 @@ import type { Missing } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { AlertClient } from './alert-client.ts';
 import { BrokerQueries } from './broker-queries.ts';
 import type { CallObserver, MonitorConnection, MonitorMethod } from './monitor-connection.ts';
@@ -291,7 +292,7 @@ describe('a client that tries all brokers', () => {
   ])('always finds the intact replica while four others report $title', async ({ behaviour }) => {
     const { queries, run, brokers } = clusterOf(5, {}, true);
     for (const broker of brokers.slice(0, 4)) Object.assign(broker, behaviour);
-    for (let i = 0; i < 60; i++)
+    for (let i = 0; i < caseCount(60); i++)
       expect((await run(queries.query(query))).outcome).toMatchObject({ completeness: COMPLETE });
   });
 

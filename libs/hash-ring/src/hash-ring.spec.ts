@@ -112,7 +112,7 @@ describe('movement', () => {
     const random = new SeededRandom(20_261_120);
     let members: readonly RingMember[] = named(5);
     let owners = ownersOf(members);
-    for (let step = 0; step < 60; step++) {
+    for (let step = 0; step < caseCount(60); step++) {
       const changed = `broker-${Math.floor(random.next() * 12)}`;
       const others = members.filter((member) => member.id !== changed);
       const stays = others.length < 2 || random.next() < 0.7;

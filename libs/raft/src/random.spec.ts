@@ -1,7 +1,8 @@
 import { afterAll, describe, expect, test } from 'vitest';
+import { seedList } from '../../../tools/services/seeds.mjs';
 import { Walk } from '../cluster/walk.ts';
 
-const SEEDS = Array.from({ length: 200 }, (_, i) => i + 1);
+const SEEDS = seedList('WALK_SEEDS', { quick: 100, full: 200 });
 const STEPS = 1_500;
 
 describe('on a random walk', () => {

@@ -10,11 +10,11 @@ import { EmbeddedConsul, serveConsul } from '../index.ts';
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { IS_FULL, seedList } from '../../../../tools/services/seeds.mjs';
 import { testServer } from '../../../../tools/services/index.mjs';
 
 const server = testServer('consul');
-const STEPS = 300;
+const STEPS = IS_FULL ? 300 : 150;
 const KEYS = ['a', 'b', 'd/a', 'd/b', 'd/e/a', 'd e', 'ü'];
 const VALUES = ['', 'one', 'two'];
 const VERBS = [

@@ -4,7 +4,7 @@ import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, describe, expect, test } from 'vitest';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
+import { IS_FULL } from '../../../../tools/services/seeds.mjs';
 import type { ConsulUnderTest } from '../consul-subject.suite.ts';
 
 const WORKERS = 4;
@@ -88,7 +88,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
     test('tokens increase under contention', async () => {
       const tokens: number[] = [];
       const work = async (): Promise<void> => {
-        while (tokens.length < caseCount(300)) {
+        while (tokens.length < (IS_FULL ? 300 : 32)) {
           const lock = await locks.acquire(`${prefix}crowd`, short);
           tokens.push(lock.token);
           await lock.release();

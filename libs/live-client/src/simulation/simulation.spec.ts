@@ -8,7 +8,7 @@ import { DeliveredSamples } from '../delivered-samples.ts';
 import { SampleLog } from './sample-log.suite.ts';
 import { simulate, type Profile } from './simulate.suite.ts';
 
-const SEEDS = seedCount('LIVE_SEEDS', { quick: 3, full: 30 });
+const SEEDS = seedCount('LIVE_SEEDS', { quick: 2, full: 30 });
 const FIRST_SEED = Number(process.env['LIVE_SEED'] ?? 1);
 const TIMEOUT_MS = 120_000 + 5_000 * SEEDS;
 /** A planted bug must be found within this many seeds. */

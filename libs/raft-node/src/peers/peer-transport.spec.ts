@@ -23,7 +23,7 @@ afterAll(closeMembers);
 test('a failed write ends a snapshot instead of reading the rest of its source', async () => {
   const chunk = Buffer.alloc(256 * 1024);
   const chunksMax = 2_000;
-  const rounds = seedCount('SNAPSHOT_ROUNDS', { quick: 8, full: 40 });
+  const rounds = seedCount('SNAPSHOT_ROUNDS', { quick: 3, full: 40 });
   for (let round = 0; round < rounds; round++) {
     const network = new TcpNetwork({}, members);
     const [one, two] = [...(await network.open([1, 2])).values()] as [TcpNode, TcpNode];

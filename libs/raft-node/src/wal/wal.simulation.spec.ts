@@ -1,12 +1,12 @@
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import type { LogDisk, LogFile, Wal } from '../index.ts';
 import { describe, expect, test } from 'vitest';
-import { seedCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount, IS_FULL, seedCount } from '../../../../tools/services/seeds.mjs';
 import type { SimulatedLogDisk } from './simulated-log-disk.ts';
 import { stateOf } from './wal-model.suite.ts';
 import { WAL_FOLDER, WalRun, type Tally } from './wal-run.suite.ts';
 
-const SEEDS = seedCount('WAL_SEEDS', { quick: 60, full: 200 });
+const SEEDS = seedCount('WAL_SEEDS', { quick: 20, full: 200 });
 const LIVES = 8;
 /** A group that the random changes never touch. */
 const MARKED = 77;
@@ -108,7 +108,7 @@ describe('write-ahead log on a disk with power loss and sync failures', () => {
 
   test('a flipped bit is reported, has no effect, or discards the last frame if it is in that frame', () => {
     const outcomes = { reported: 0, unchanged: 0, voided: 0 };
-    for (let seed = 1; seed <= 60; seed++) {
+    for (let seed = 1; seed <= (IS_FULL ? 60 : 30); seed++) {
       const { run, wal } = settled(seed);
       const older = stateOf(wal);
       wal.group(MARKED).setHardState({ term: 9, vote: 1, commit: 0 }, true);
@@ -140,7 +140,7 @@ describe('write-ahead log on a disk with power loss and sync failures', () => {
   });
 
   test('nothing is acknowledged after a failed sync, and previously acknowledged changes survive', () => {
-    for (let seed = 1; seed <= 60; seed++) {
+    for (let seed = 1; seed <= caseCount(60); seed++) {
       const { run, wal } = settled(seed);
       wal.group(MARKED).setHardState({ term: 900, vote: 1, commit: 0 }, true);
       run.flush(wal);
@@ -185,7 +185,7 @@ describe('write-ahead log on a disk with power loss and sync failures', () => {
   });
 
   test('opening a log writes nothing to it', () => {
-    for (let seed = 1; seed <= 40; seed++) {
+    for (let seed = 1; seed <= caseCount(40); seed++) {
       const run = new WalRun(seed, {});
       for (let life = 0; life < 3; life++) expect(run.live()).toBeUndefined();
       const before = run.simulated.paths().map((path) => [path, run.simulated.contentOf(path)]);

@@ -167,7 +167,7 @@ async function runModel(seed: number) {
   const model = new Model(seed, await mkdtemp(join(tmpdir(), 'ringwatch-sealing-')));
   await model.open();
   try {
-    for (let step = 0; step < (IS_FULL ? 24 : 14); step++) {
+    for (let step = 0; step < (IS_FULL ? 24 : 8); step++) {
       model.now += HOUR * (1 + model.below(9));
       await model.write(20);
       if (model.below(2) === 0) await model.deleteSeries();

@@ -1,9 +1,12 @@
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../../tools/services/seeds.mjs';
+import { IS_FULL, seedList } from '../../../../../tools/services/seeds.mjs';
 import { simulateCluster } from './simulate-cluster.ts';
 
-const SEEDS = seedList('CLUSTER_SEEDS', { quick: 3, full: 16 });
+/** Seed 1 starts with an old cluster, and seed 3 with a current one whose machines are all replaced. */
+const QUICK_SEEDS = [1, 3];
+const isQuick = !IS_FULL && process.env['CLUSTER_SEEDS'] === undefined;
+const SEEDS = isQuick ? QUICK_SEEDS : seedList('CLUSTER_SEEDS', { quick: QUICK_SEEDS.length, full: 16 });
 
 test.each(SEEDS)(
   'the cluster invariants hold while brokers join, leave and move partitions, seed %i',

@@ -2,13 +2,14 @@ import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
+import { IS_FULL } from '../../../../../tools/services/seeds.mjs';
 import { checkLinearizability, describeResult } from './check-linearizability.ts';
 import type { Operation } from './history.ts';
 import { keyValueModel } from './key-value-model.ts';
 import type { KeyValueInput, KeyValueOutput } from './key-value-operation.ts';
 import { executeAtRandom } from './random-history.ts';
 
-const SEEDS = [1, 2];
+const SEEDS = IS_FULL ? [1, 2] : [1];
 const CLIENTS = 50;
 const OPERATIONS = 4_000;
 const BUDGET_MS = 10_000;

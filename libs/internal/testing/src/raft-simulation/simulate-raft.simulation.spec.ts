@@ -1,9 +1,12 @@
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../../tools/services/seeds.mjs';
+import { IS_FULL, seedList } from '../../../../../tools/services/seeds.mjs';
 import { simulateRaft, type SimulationCounters, type SimulationResult } from './simulate-raft.ts';
 
-const SEEDS = seedList('RAFT_SEEDS', { quick: 10, full: 50 });
+/** Together, these seeds exercise every counter below. Choose others if a change of the runs loses one. */
+const QUICK_SEEDS = [1, 2, 7, 9];
+const isQuick = !IS_FULL && process.env['RAFT_SEEDS'] === undefined;
+const SEEDS = isQuick ? QUICK_SEEDS : seedList('RAFT_SEEDS', { quick: QUICK_SEEDS.length, full: 50 });
 const results: SimulationResult[] = [];
 
 test.each(SEEDS)('the Raft invariants hold under every kind of fault, seed %i', (seed) => {

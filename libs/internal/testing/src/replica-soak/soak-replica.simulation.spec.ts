@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
+import { IS_FULL } from '../../../../../tools/services/seeds.mjs';
 import { soakReplica } from './soak-replica.ts';
 
 const HOUR_MS = 3_600_000;
 
 test('a partition keeps its data across stops and kills, seed 1', async () => {
-  const { violation, counters } = await soakReplica({ seed: 1, durationMs: 7 * HOUR_MS, starts: 14 });
+  const durationMs = (IS_FULL ? 7 : 5) * HOUR_MS;
+  const { violation, counters } = await soakReplica({ seed: 1, durationMs, starts: 14 });
   expect(violation).toBeUndefined();
   const { stops = 0, kills = 0, duplicate, conflict, late, hostQuota, schemaQuota, deletedHosts } = counters;
   expect(stops + kills).toBeGreaterThanOrEqual(10);

@@ -16,7 +16,7 @@ import { pruneBackups } from './prune-backups.ts';
 import { objectsOf, Repository } from './repository.ts';
 import { writeBackup } from './write-backup.ts';
 
-const SEEDS = process.env['FULL_TESTS'] === 'true' ? 200 : 10;
+const SEEDS = process.env['FULL_TESTS'] === 'true' ? 200 : 5;
 /** A search for a planted bug ends with the first seed that finds it. */
 const BUG_SEEDS_MAX = 300;
 const COMMANDS = 6;

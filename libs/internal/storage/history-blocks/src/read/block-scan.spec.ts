@@ -20,7 +20,7 @@ import {
 import { BlockReader } from './block-reader.ts';
 import { BlockScan, type SeriesQuery } from './block-scan.ts';
 
-const SEEDS = seedList('BLOCK_SEEDS', { quick: 2, full: 100 });
+const SEEDS = seedList('BLOCK_SEEDS', { quick: 1, full: 100 });
 const START_MS = 1_700_000_000_000;
 const PLAN = {
   partition: 0,

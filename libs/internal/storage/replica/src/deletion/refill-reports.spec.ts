@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import { loadReport, ReplicaBench } from '../fake.ts';
 import { partsOf } from '../legacy/replica.ts';
 import { RefillModel } from './refill-model.suite.ts';
 import { refillReports } from './refill-reports.ts';
 
-const SEEDS = [1, 2, 3, 4];
+const SEEDS = seedList('REFILL_SEEDS', { quick: 1, full: 4 });
 
 test.each(SEEDS)('a refill adds the missing values and changes nothing else, seed %i', async (seed) => {
   expect(await new RefillModel(seed).run()).toBeGreaterThan(5);

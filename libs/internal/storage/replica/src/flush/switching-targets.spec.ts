@@ -3,7 +3,7 @@ import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { SwitchModel } from './switch-model.suite.ts';
 
-const SEEDS = seedList('SWITCH_SEEDS', { quick: 3, full: 8 });
+const SEEDS = seedList('SWITCH_SEEDS', { quick: 1, full: 8 });
 const SLOW = { timeout: 60_000 };
 
 test.each(SEEDS)('a switch of the store changes no result, seed %i', SLOW, async (seed) => {

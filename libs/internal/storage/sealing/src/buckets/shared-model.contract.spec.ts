@@ -96,7 +96,7 @@ async function runModel(store: Store, seed: number) {
   const model = new Model(seed, store === 'redis' && redis.available ? redis.url : undefined);
   await model.start();
   try {
-    for (let step = 0; step < (IS_FULL ? 12 : 8); step++) {
+    for (let step = 0; step < (IS_FULL ? 12 : 5); step++) {
       model.now += HOUR * (1 + model.below(12));
       await model.write(20);
       if (model.below(3) === 0) await model.deleteSeries();

@@ -9,7 +9,7 @@ import { findRule, type RetentionEntry, type RetentionRules } from '@ringwatch/p
 import { readPage } from '@ringwatch/samples';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { testServer } from '../../../../../../tools/services/index.mjs';
-import { seedList } from '../../../../../../tools/services/seeds.mjs';
+import { IS_FULL, seedList } from '../../../../../../tools/services/seeds.mjs';
 import { ReplicaGroup, type Node } from '../buckets/replica-group.suite.ts';
 import { HOSTS, HOUR, readPages } from '../history-model.suite.ts';
 import { BlockRetention } from './block-retention.ts';
@@ -172,7 +172,7 @@ async function withModel(store: string, seed: number, run: (model: Model) => Pro
 
 async function runRandomly(model: Model) {
   const hours = () => [1, 12, 30, 90][model.below(4)] as number;
-  for (let step = 0; step < 12; step++) {
+  for (let step = 0; step < (IS_FULL ? 12 : 6); step++) {
     model.now += HOUR * (1 + model.below(12));
     await model.writeAges(0);
     if (model.below(3) > 0) await model.setRules(createRules(hours(), hours()));
