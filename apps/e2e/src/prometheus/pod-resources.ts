@@ -1,8 +1,8 @@
 /** An OTLP request in JSON. Its three pods differ only in resource attributes, as with `kubeletstats`. */
-export function exportOfPods(metric: string): object {
+export function exportOfPods(metric: string, timeMs = Date.now()): object {
   const attributesOf = (values: Record<string, string>): object[] =>
     Object.entries(values).map(([key, stringValue]) => ({ key, value: { stringValue } }));
-  const point = { timeUnixNano: `${Date.now()}000000`, attributes: attributesOf({ 'cloud.region': 'own' }) };
+  const point = { timeUnixNano: `${timeMs}000000`, attributes: attributesOf({ 'cloud.region': 'own' }) };
   const resourceMetrics = [1, 2, 3].map((pod) => ({
     resource: {
       attributes: attributesOf({

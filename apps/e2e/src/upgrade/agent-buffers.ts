@@ -78,7 +78,8 @@ function writeRecords(
   records: readonly object[],
 ): void {
   const folder = join(data, 'agent', name);
-  const buffer = new Queue({ folder, bytesMax: 1e6, ageMaxMs: 1e9, clock: { nowMs }, segmentBytes: 600 });
+  const clock = { nowMs, monotonicMs: () => performance.now() };
+  const buffer = new Queue({ folder, bytesMax: 1e6, ageMaxMs: 1e9, clock, segmentBytes: 600 });
   for (const record of records) buffer.append(record);
   buffer.close();
   if (stop === 'killed')

@@ -41,6 +41,8 @@ export interface Manifest {
   readonly version8?: Version8Data | undefined;
   /** Absent for the releases before cluster version 9. */
   readonly version9?: Version9Data | undefined;
+  /** Absent for the releases before cluster version 10. */
+  readonly version10?: Version10Data | undefined;
 }
 
 export interface Version7Data {
@@ -72,6 +74,13 @@ export interface Version9Data {
   readonly haPairs: readonly object[];
   /** The newest backup has this many of the acknowledged reports, from the first. */
   readonly backedUpReports: number;
+}
+
+export interface Version10Data {
+  /** The retired hosts as the gateway listed them. */
+  readonly retirements: readonly object[];
+  /** The ids of the applied retentions. */
+  readonly appliedRetentions: readonly string[];
 }
 
 export interface RecordedQuery {

@@ -19,6 +19,7 @@ import * as samples from './fixture-reports.ts';
 import { BUFFERED_HOST } from './fixture-series.ts';
 import { dumpRedis, type RedisKey } from './redis-dump.ts';
 import { ReleaseSystem } from './release-system.ts';
+import { Version10Writer } from './version-10-writer.ts';
 import { Version7Writer } from './version-7-writer.ts';
 import { Version8Writer } from './version-8-writer.ts';
 import { NOTIFIED_RECEIVER } from './version-9-state.ts';
@@ -31,6 +32,7 @@ const isSingleBroker = release === samples.SINGLE_BROKER_RELEASE;
 const hasVersion7 = !samples.REPORTS_ONLY_RELEASES.includes(release);
 const hasVersion8 = !samples.RELEASES_BEFORE_VERSION_8.includes(release);
 const hasVersion9 = !samples.RELEASES_BEFORE_VERSION_9.includes(release);
+const hasVersion10 = !samples.RELEASES_BEFORE_VERSION_10.includes(release);
 const startedMs = Date.now();
 const nowMs = (): number => samples.NOW * 1_000 + Date.now() - startedMs;
 Object.assign(process.env, shiftedClockEnv(nowMs()));
@@ -44,7 +46,7 @@ Object.assign(process.env, {
 /** Writes the history that only the store keeps, with both Redis codecs. Returns the deleted hosts. */
 async function writeHistory(
   system: ReleaseSystem,
-  writers: readonly (Version7Writer | Version8Writer | Version9Writer | undefined)[],
+  writers: readonly ({ writeHistory(): Promise<void> } | undefined)[],
 ): Promise<string[]> {
   for (const hour of [0, 1] as const) {
     if (hour === 1) await system.stop('clean');
@@ -85,12 +87,14 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
   const writer7 = hasVersion7 ? new Version7Writer(system, nowMs) : undefined;
   const writer8 = hasVersion8 ? new Version8Writer(system) : undefined;
   const writer9 = hasVersion9 ? new Version9Writer(system, store) : undefined;
-  const absentHosts = await writeHistory(system, [writer7, writer8, writer9]);
+  const writer10 = hasVersion10 ? new Version10Writer(system) : undefined;
+  const absentHosts = await writeHistory(system, [writer7, writer8, writer9, writer10]);
   const dump = async (): Promise<RedisKey[]> => (redisUrl === undefined ? [] : dumpRedis(redisUrl));
   for (const [round, stop] of (['clean', 'killed'] as const).entries()) {
     if (round > 0) await system.start('json');
     const documents = await system.documents();
     await writer8?.recordState();
+    const version10 = await writer10?.recordState(round);
     await writer9?.recordState(round);
     // Release 529322a flushes within milliseconds. Its store is captured before the last reports, so that
     // the fixture is that of a broker killed between the acknowledgement and the flush.
@@ -132,6 +136,7 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
       version7,
       version8,
       version9,
+      version10,
     });
     console.log(`${release} ${store} ${stop}: ${acknowledged.length} reports, ${redis.length} Redis keys`);
   }

@@ -9,6 +9,7 @@ import { ChildApp } from '@ringwatch/testing';
 import { freePort } from '../../../../tools/services/index.mjs';
 import { partitionsAt, type PartitionStatus } from '../cluster/partition-status.ts';
 import { request, requestOf } from '../json-request.ts';
+import { scrape } from '../scrape.ts';
 import { until } from '../until.ts';
 import { brokerNameOf, planBrokers } from './broker-group.ts';
 import {
@@ -128,6 +129,22 @@ export class ReleaseSystem {
 
   async deleteHost(hostId: string): Promise<void> {
     await request(`${this.broker}/api/v1/hosts/${hostId}`, 'DELETE');
+  }
+
+  /** Waits until the stores have applied the deletion. @param parameters the query string of the request. */
+  async deleteSeries(parameters: string): Promise<void> {
+    const path = `prometheus/api/v1/admin/tsdb/delete_series?${parameters}`;
+    await this.withGateway((url) => request(`${url}/${path}`, 'POST'));
+    await until('the deletion', async () => {
+      const pending = await this.scrapeAll('ringwatch_series_deletion_pending_partitions');
+      return pending.every((count) => count === 0);
+    });
+  }
+
+  /** Returns the values of a metric of all brokers. */
+  async scrapeAll(metric: string): Promise<number[]> {
+    const values = await Promise.all(this.brokers.map((broker) => scrape(broker, metric)));
+    return values.flat();
   }
 
   /** Writes a file for the CLI, outside the data folder. Returns its path. */

@@ -11,6 +11,7 @@ import { appMain } from '../system.ts';
 import { brokerNameOf, planBrokers } from './broker-group.ts';
 import { BACKUP_FOLDER, type FixtureId, type Version9Data } from './fixture.ts';
 import {
+  RELEASES_BEFORE_VERSION_10,
   RELEASES_BEFORE_VERSION_8,
   RELEASES_BEFORE_VERSION_9,
   REPORTS_ONLY_RELEASES,
@@ -24,6 +25,7 @@ import {
   openFixture,
   WAIT,
 } from './read-back.ts';
+import { expectPromotedAttribute, expectRetirementsAndRetentions } from './version-10-read-back.ts';
 import {
   expectConfiguration,
   expectRecordedQueries,
@@ -43,7 +45,8 @@ import {
 
 type Case = FixtureId & { readonly brokers: number };
 
-const LAST_RELEASE = '0.3.0';
+const LAST_RELEASE = '0.4.0';
+const RELEASES_WITH_BACKUPS = [LAST_RELEASE, '0.3.0'];
 /**
  * The releases with an older cluster version. A migration from the single-broker release bootstraps a new
  * cluster, which starts finalised.
@@ -51,7 +54,7 @@ const LAST_RELEASE = '0.3.0';
 const UNFINALISED_RELEASES = new Set(['3ab8ab0', '0eb16cb', '0.2.0', '0.3.0']);
 
 const CASES: Case[] = [
-  ...[LAST_RELEASE, ...RELEASES_BEFORE_VERSION_9].flatMap((release) =>
+  ...[LAST_RELEASE, ...RELEASES_BEFORE_VERSION_10].flatMap((release) =>
     (['embedded', 'redis'] as const).flatMap((store) =>
       (['clean', 'killed'] as const).map((stop) => ({ release, store, stop, brokers: 3 })),
     ),
@@ -59,10 +62,10 @@ const CASES: Case[] = [
   { release: SINGLE_BROKER_RELEASE, store: 'embedded', stop: 'killed', brokers: 1 },
 ];
 
-/** `npm test` opens the last release's data and two older formats, on both stores in turn. */
+/** `npm test` opens the previous release's data and two older formats, on both stores in turn. */
 function isQuick({ release, store, stop, brokers }: Case): boolean {
   if (release === SINGLE_BROKER_RELEASE) return brokers === 1;
-  return stop === 'killed' && release === (store === 'embedded' ? LAST_RELEASE : '0.2.0');
+  return stop === 'killed' && release === (store === 'embedded' ? '0.3.0' : '0.2.0');
 }
 
 afterEach(stopLaunchers);
@@ -98,13 +101,18 @@ for (const one of CASES) {
         const { hash, value } = document as Record<string, unknown>;
         expect(await response.json()).toEqual(expect.objectContaining({ hash, value }));
       }
-      const { version7, version8, version9 } = fixture;
+      const { version7, version8, version9, version10 } = fixture;
       expect(version7 === undefined).toBe(REPORTS_ONLY_RELEASES.includes(id.release));
       if (version7 !== undefined) {
         for (const broker of brokers) await expectSamples(broker, version7);
         await expectRecordedQueries(`${system.url}prometheus`, version7);
         await expectRules(`${system.url}prometheus`, version7, fixture.stoppedAtMs);
         await expectConfiguration(system, version7);
+      }
+      expect(version10 === undefined).toBe(RELEASES_BEFORE_VERSION_10.includes(id.release));
+      if (version10 !== undefined) {
+        await expectRetirementsAndRetentions(system, version10);
+        await expectPromotedAttribute(system, brokers[0] as BrokerQueries);
       }
       expect(version9 === undefined).toBe(RELEASES_BEFORE_VERSION_9.includes(id.release));
       // These checks precede `expectElection`, whose writes change the state of the HA pair.
@@ -131,10 +139,14 @@ for (const one of CASES) {
   );
 }
 
-for (const store of ['embedded', 'redis'] as const) {
+const BACKUPS = RELEASES_WITH_BACKUPS.flatMap((release) =>
+  (['embedded', 'redis'] as const).map((store) => ({ release, store })),
+);
+
+for (const { release, store } of BACKUPS) {
   const tags = ['full'];
-  test(`${LAST_RELEASE}, ${store}: a new cluster restores the incremental backup`, { tags }, async () => {
-    const fixture = await openFixture({ release: LAST_RELEASE, store, stop: 'killed' });
+  test(`${release}, ${store}: a new cluster restores the incremental backup`, { tags }, async () => {
+    const fixture = await openFixture({ release, store, stop: 'killed' });
     const version9 = fixture.version9 as Version9Data;
     const system = await BackupSystem.start({ store: 'embedded', partitions: 2 });
     await system.run('store', 'restore', join(fixture.folder, BACKUP_FOLDER));

@@ -1,7 +1,6 @@
 /** Gives a checkout the data of cluster version 9, and records how that data must read back. */
 import { exchange, request } from '../json-request.ts';
 import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
-import { scrape } from '../scrape.ts';
 import { until } from '../until.ts';
 import { BACKUP_FOLDER, type FixtureId, type Version9Data } from './fixture.ts';
 import type { ReleaseSystem } from './release-system.ts';
@@ -52,7 +51,7 @@ export class Version9Writer {
 
   /** @throws if the release has rewritten the blocks of the last deletion. */
   async finishRound(): Promise<Version9Data> {
-    const tombstoned = await this.#scrapeAll('ringwatch_history_blocks_with_tombstones');
+    const tombstoned = await this.#system.scrapeAll('ringwatch_history_blocks_with_tombstones');
     if (!this.#hasBucket && tombstoned.includes(0))
       throw new Error('a broker has no block with tombstones; write the fixtures again');
     return {
@@ -90,12 +89,7 @@ export class Version9Writer {
   }
 
   async #delete({ metric, end }: series.Deletion): Promise<void> {
-    const path = `prometheus/api/v1/admin/tsdb/delete_series?match[]=${metric}&end=${end}`;
-    await this.#system.withGateway((url) => request(`${url}/${path}`, 'POST'));
-    await until('the deletion', async () => {
-      const pending = await this.#scrapeAll('ringwatch_series_deletion_pending_partitions');
-      return pending.every((count) => count === 0);
-    });
+    await this.#system.deleteSeries(`match[]=${metric}&end=${end}`);
   }
 
   async #backUp(): Promise<void> {
@@ -103,10 +97,5 @@ export class Version9Writer {
     const configSync = new URL(system.configSync).host;
     await system.runCli('store', 'backup', '--incremental', BACKUP_FOLDER, '--config-sync', configSync);
     this.#backedUpReports = system.acknowledged.length;
-  }
-
-  async #scrapeAll(metric: string): Promise<number[]> {
-    const values = await Promise.all(this.#system.brokers.map((broker) => scrape(broker, metric)));
-    return values.flat();
   }
 }
