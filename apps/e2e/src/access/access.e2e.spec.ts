@@ -21,6 +21,7 @@ import { ChildApp, stopAll } from '@ringwatch/testing';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
+import { IS_FULL } from '../../../../tools/services/seeds.mjs';
 import { openBrowser } from '../browser.ts';
 import { routesOf, type Route } from '../declared-routes.ts';
 import { openPrefixProxy } from '../prefix-proxy.ts';
@@ -64,6 +65,7 @@ const OPEN_PAGE = [
   'DELETE /api/v1/session',
 ];
 const APPS = ['broker', 'config-sync', 'visualization-gateway'] as const;
+const ASSET_ROUTES_QUICK = 4;
 const PAST = '2020-01-01T00:00:00Z';
 /** Rules are reloaded every second. */
 const WAIT = { timeout: 10_000 };
@@ -141,7 +143,9 @@ test.each(APPS)('%s enforces the rights of a token on every route', async (name)
     const isRight = wanted === undefined ? !hasFailed && status !== 401 && status !== 403 : status === wanted;
     if (!isRight) wrong.push(`${route.method} ${route.url} with ${who}: ${status}`);
   };
-  for (const route of routes) {
+  // The assets share one declaration, so `npm test` requests only the first ones.
+  const omitted = IS_FULL ? [] : open.filter(isAsset).slice(ASSET_ROUTES_QUICK);
+  for (const route of routes.filter(({ method, url }) => !omitted.includes(`${method} ${url}`))) {
     const isOpen = route.right === 'open';
     for (const who of ['nothing', 'garbage', 'expired', 'revoked'])
       await expected(route, who, isOpen ? undefined : 401);

@@ -9,8 +9,9 @@ import { ChildApp, stopAll } from '@ringwatch/testing';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { freePort } from '../../../../tools/services/index.mjs';
+import { IS_FULL } from '../../../../tools/services/seeds.mjs';
 import { openBrowser } from '../browser.ts';
+import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { openPrefixProxy } from '../prefix-proxy.ts';
 import { appMain } from '../system.ts';
 import { openOidcIssuer } from './oidc-issuer.ts';
@@ -27,29 +28,14 @@ const issuer = await openOidcIssuer({
   redirect_uris: [`${OIDC}/callback`],
 });
 let broker: ChildApp;
-let otherBroker: ChildApp;
+let brokers: readonly ChildApp[];
 let first: ChildApp;
-let second: ChildApp;
 let browser: BrowserContext;
 let page: Page;
 
 function start(app: string, dataDir: string, flags: readonly string[]): Promise<ChildApp> {
   const args = ['--data-dir', inFolder(dataDir), ...flags];
   return ChildApp.start({ main: appMain(app), args, startTimeoutMs: 60_000 });
-}
-
-function startBroker(clusterPort: number, peerPort: number, ports: readonly number[]): Promise<ChildApp> {
-  const own = [
-    '--cluster-port',
-    clusterPort,
-    '--grpc-port',
-    ports[0],
-    '--raft-port',
-    ports[1],
-    '--http-port',
-    ports[2],
-  ];
-  return start('broker', `broker-${clusterPort}`, [...own.map(String), '--peers', `127.0.0.1:${peerPort}`]);
 }
 
 /** Each gateway knows only one broker. */
@@ -82,16 +68,10 @@ beforeAll(async () => {
   writeFileSync(inFolder('access.json'), JSON.stringify(rules));
   writeFileSync(inFolder('secret'), `${SECRET}\n`);
   execFileSync(process.execPath, [appMain('cli'), 'access', 'session-keys', '--file', inFolder('keys.json')]);
-  const [one = 0, other = 0, ...ports] = await Promise.all(Array.from({ length: 8 }, () => freePort()));
-  [broker, otherBroker] = await Promise.all([
-    startBroker(one, other, ports),
-    startBroker(other, one, ports.slice(3)),
-  ]);
-  [first, second, browser] = await Promise.all([
-    startGateway('first'),
-    startGateway('second', otherBroker),
-    openBrowser(),
-  ]);
+  // Only the full suite has a test of two gateways.
+  brokers = (await BrokerCluster.start(IS_FULL ? 2 : 1, folder)).brokers;
+  [broker] = brokers as [ChildApp];
+  [first, browser] = await Promise.all([startGateway('first'), openBrowser()]);
   page = await browser.newPage();
 });
 
@@ -159,6 +139,7 @@ test(
   'a sign-in finishes at another gateway, and a sign-out holds at both and after restarts',
   { tags: ['full'] },
   async () => {
+    const second = await startGateway('second', brokers[1]);
     await goToIssuer('cluster');
     proxy.forwardTo(second.http);
     await logIn('ops');
@@ -184,7 +165,7 @@ test(
     await Promise.all([first.stop(), second.stop()]);
     const replaced = await startGateway('third');
     await expect.poll(() => statusAt(replaced), WAIT).toBe(401);
-    await Promise.all([replaced.stop(), broker.kill(), otherBroker.kill()]);
+    await Promise.all([replaced.stop(), ...brokers.map((each) => each.kill())]);
     expect(await statusAt(await startGateway('first'))).toBe(401);
   },
 );

@@ -1,9 +1,10 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { appMain } from '../system.ts';
+import { appMain, ROOT } from '../system.ts';
 
 let broker: ChildApp;
 
@@ -34,6 +35,16 @@ test('NDJSON is accepted, with an ISO 8601 timestamp or none', async () => {
     duplicates: 1,
     items: [],
   });
+});
+
+test('a program that knows only the .proto files sends, queries and subscribes', () => {
+  const example = join(ROOT, 'libs/contracts/example.mjs');
+  const output = execFileSync('node', [example, broker.grpc], { encoding: 'utf8', timeout: 30_000 });
+  expect(output.trim().split('\n')).toEqual([
+    'accepted 1',
+    'stored {"load1":0.5,"memory_available":4000000000}',
+    'live {"load1":0.75,"memory_available":3000000000}',
+  ]);
 });
 
 test('a 415 response names the supported media types', async () => {
