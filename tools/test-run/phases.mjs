@@ -15,7 +15,7 @@ const CORES = Math.min(availableParallelism(), 8);
 const WORKERS = { unit: CORES + 1, contract: 3, simulation: 2 };
 /**
  * The store and the codecs depend on details of `Buffer` and of native modules that differ between Node
- * versions. `npm test` runs their unit specs only on the oldest Node.
+ * versions. `npm test` runs their specs only on the oldest Node.
  */
 const OLDEST_NODE_FOLDERS = [
   'libs/internal/storage/metrics-store',
@@ -27,7 +27,9 @@ const HTTP_LISTENER_SPEC = 'libs/internal/runtime/service/src/nest/http-listener
 /** Later versions of the AWS SDK need Node 22. */
 const S3_ROLES_SPEC = 'libs/internal/storage/history-blocks/src/bucket/s3/s3-roles.isolated.spec.ts';
 /** Failovers and ACLs depend on the Redis server, so only the full suite repeats them on the oldest Node. */
-const REDIS_DEPLOYMENT_SPECS = '**/{redis-modes,documented-acl}.contract.spec.ts';
+const REDIS_DEPLOYMENTS = 'redis-modes|documented-acl';
+const REDIS_DEPLOYMENT_SPECS = `**/@(${REDIS_DEPLOYMENTS}).contract.spec.ts`;
+const OTHER_STORE_SPECS = `**/metrics-store/**/!(${REDIS_DEPLOYMENTS}).contract.spec.ts`;
 const [OLDEST_NODE] = Object.keys(CATALOG['oldest-node'].commands);
 const BENCHES = [
   'hash-ring 20000',
@@ -47,7 +49,8 @@ export function planStages({ nxScope, folders, e2eFolders, subjects, shard }, is
   const nx = (...targets) => ['nx', ...nxScope, '-t', ...targets, ...NX_FLAGS];
   const unitFolders = folders.filter((folder) => isFull || !OLDEST_NODE_FOLDERS.includes(folder));
   const unit = { name: 'unit', steps: vitestSteps('unit', unitFolders) };
-  const contracts = { name: 'contracts', steps: vitestSteps('contract', folders) };
+  const contractFlags = isFull ? [] : [`--exclude=${OTHER_STORE_SPECS}`];
+  const contracts = { name: 'contracts', steps: vitestSteps('contract', folders, 'node', contractFlags) };
   const simulation = { name: 'simulation', steps: vitestSteps('simulation', folders) };
   const benches = BENCHES.map((args) => ['node', 'tools/bench.mjs', '--no-build', ...args.split(' ')]);
   const mutants = folders.length === 0 ? [] : [nx('mutants', 'soak-mutants')];
@@ -57,13 +60,12 @@ export function planStages({ nxScope, folders, e2eFolders, subjects, shard }, is
     trialPhase('reference', subjects),
     trialPhase('chaos', subjects),
   ];
+  const staticSteps = [{ command: ['nx', 'run', 'tools:lint-all'] }, ...typeCheckSteps(folders)];
   return [
-    [[{ name: 'static', steps: [{ command: ['nx', 'run', 'tools:lint-all'] }, ...typeCheckSteps(folders)] }]],
+    // Simulations run on virtual time, so the static checks cannot disturb them.
+    [[{ name: 'static', steps: staticSteps }], [simulation]],
     // Both phases of the second lane use the same keys of the shared Redis.
-    [
-      [unit, simulation],
-      [contracts, oldestNodePhase(folders, isFull)],
-    ],
+    [[unit], [contracts, oldestNodePhase(folders, isFull)]],
     [[{ name: 'e2e', steps: e2eSteps(e2eFolders, shard) }]],
     [isFull ? fullOnly : []],
   ];
@@ -73,9 +75,10 @@ function commandPhase(name, ...commands) {
   return { name, steps: commands.map((command) => ({ command })) };
 }
 
-/** All projects share one compiler. */
+/** All projects share one compiler. Further checkers would each resolve a project's common types again. */
 function typeCheckSteps(folders) {
-  return folders.length === 0 ? [] : [{ command: ['tsc', '-b', ...folders], env: GO_TOOL_ENV }];
+  const command = ['tsc', '-b', '--checkers', '1', ...folders];
+  return folders.length === 0 ? [] : [{ command, env: GO_TOOL_ENV }];
 }
 
 /** A long trial belongs to the subject of the same name. */

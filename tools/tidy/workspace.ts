@@ -19,6 +19,11 @@ const EXTENSION = /\.(ts|tsx|mjs|js|json|md|css|html|proto|yaml|yml|sh|service)$
 const NAME = /(^|\/)([^/]*Dockerfile|\.dockerignore|LICENSE|run)$/;
 /** Images are listed without their content, so that links to them can be checked. */
 const IMAGE = /\.png$/;
+/** No rule reads parsed comments. */
+const PARSER_OPTIONS = {
+  languageVersion: ts.ScriptTarget.ESNext,
+  jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
+};
 
 export class Workspace {
   /** Text by path, relative to the root, with forward slashes. */
@@ -55,7 +60,7 @@ export class Workspace {
         : path.endsWith('.mjs')
           ? ts.ScriptKind.JS
           : ts.ScriptKind.TS;
-      tree = ts.createSourceFile(path, this.files.get(path) ?? '', ts.ScriptTarget.ESNext, true, kind);
+      tree = ts.createSourceFile(path, this.files.get(path) ?? '', PARSER_OPTIONS, true, kind);
       this.#trees.set(path, tree);
     }
     return tree;
