@@ -13,10 +13,8 @@ import {
 } from './tools/services/test-progress.mjs';
 
 const conditions = ['@ringwatch/source'];
-const tempRoot = fileURLToPath(new URL('tools/temp-root.ts', import.meta.url));
-const waitTimeout = fileURLToPath(new URL('tools/wait-timeout.ts', import.meta.url));
-const ownSourceMaps = fileURLToPath(new URL('tools/own-source-maps.ts', import.meta.url));
-const propertySeed = fileURLToPath(new URL('tools/property-seed.ts', import.meta.url));
+const toolPath = (name: string): string => fileURLToPath(new URL(`tools/${name}.ts`, import.meta.url));
+const SETUP_FILES = ['own-source-maps', 'share-compile-cache', 'wait-timeout', 'property-seed'].map(toolPath);
 
 /** `npm run test:full` adds the files `*.full.SUITE.spec.ts` and the tests with the tag `full`. */
 const isFull = process.env['FULL_TESTS'] === 'true';
@@ -44,15 +42,15 @@ const CONSOLE_REPORTERS = 'groupBy' in Map ? [isPartOfRun ? 'minimal' : 'default
 const LIBRARY_SOURCE = new RegExp(
   String.raw`/${LIBRARY_FOLDER.source}/src/(?!nest/).*(?<!\.spec|\.suite)\.ts$`,
 );
-/** These modules reserve ports for their process, so they must outlast `vi.resetModules`. */
-const SERVICES_SOURCE = /\/tools\/services\/.*\.mjs$/;
+/** This module reserves ports for its process, so it must outlast `vi.resetModules`. */
+const PORTS_SOURCE = /\/tools\/services\/server-process\.mjs$/;
 const TRANSFORM_FLAG = '--experimental-transform-types';
 /** As in a broker: TurboFan's code for a function that one spec uses rarely repays its compilation. */
 const LATE_TURBOFAN_FLAG = '--invocation-count-for-turbofan=30000';
 const NATIVE_LIBRARIES = process.allowedNodeEnvironmentFlags.has(TRANSFORM_FLAG)
   ? {
       execArgv: [TRANSFORM_FLAG, '--disable-warning=ExperimentalWarning', LATE_TURBOFAN_FLAG],
-      server: { deps: { external: [LIBRARY_SOURCE, SERVICES_SOURCE] } },
+      server: { deps: { external: [LIBRARY_SOURCE, PORTS_SOURCE] } },
     }
   : {};
 
@@ -198,10 +196,10 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
         passWithNoTests: true,
         testTimeout: timeoutMs,
         hookTimeout: timeoutMs,
-        globalSetup: [tempRoot],
+        globalSetup: [toolPath('temp-root')],
         expect: { poll: { timeout: WAIT_TIMEOUT_MS } },
         ...overrides,
-        setupFiles: [ownSourceMaps, waitTimeout, propertySeed, overrides.setupFiles ?? []].flat(),
+        setupFiles: [SETUP_FILES, overrides.setupFiles ?? []].flat(),
       },
     };
   }) as ViteUserConfig;

@@ -18,6 +18,7 @@ export function findReasons(paths: readonly string[]): ReadonlyMap<string, Reado
     customConditions: ['@ringwatch/source'],
   };
   const host = ts.createCompilerHost(options);
+  host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone;
   const wanted = new Set(paths);
   const parse = host.getSourceFile.bind(host);
   // Names resolve without the types of dependencies, which would take most of the time.
