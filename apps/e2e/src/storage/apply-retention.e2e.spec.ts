@@ -1,4 +1,4 @@
-/** Three brokers, a gateway and config-sync: a retention is applied while one broker is down. */
+/** A retention is applied to a running system. In the full suite, one of three brokers is down meanwhile. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, expect, test } from 'vitest';
+import { IS_FULL } from '../../../../tools/services/seeds.mjs';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { encodeWriteRequest } from '../prometheus/remote-write.ts';
 import { appMain } from '../system.ts';
@@ -13,6 +14,8 @@ import { appMain } from '../system.ts';
 const PATIENCE = { timeout: 120_000, interval: 250 };
 const DAY_MS = 86_400_000;
 const NOW_MS = Date.now();
+const BROKERS = IS_FULL ? 3 : 1;
+const LAST = BROKERS - 1;
 
 afterAll(stopAll);
 
@@ -20,15 +23,21 @@ async function cli(...words: string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [appMain('cli'), ...words])).stdout;
 }
 
-test('the command shortens the stored history, also on a broker that was down', async () => {
+test('the command shortens the stored history of every broker', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-apply-retention-'));
   const own = (name: string) => ['--http-port', '0', '--data-dir', join(folder, name)];
   const sync = await ChildApp.start({
     main: appMain('config-sync'),
     args: [...own('sync'), '--grpc-port', '0'],
   });
-  const cluster = await BrokerCluster.start(3, folder, ['--partitions', '3', '--consul-url', sync.http]);
-  const [broker, , last] = cluster.brokers as [ChildApp, ChildApp, ChildApp];
+  const cluster = await BrokerCluster.start(BROKERS, folder, [
+    '--partitions',
+    '3',
+    '--consul-url',
+    sync.http,
+  ]);
+  const broker = cluster.brokers[0] as ChildApp;
+  const last = cluster.brokers[LAST] as ChildApp;
   const gateway = await ChildApp.start({
     main: appMain('visualization-gateway'),
     args: [...own('gateway'), '--brokers', last.grpc],
@@ -59,7 +68,7 @@ test('the command shortens the stored history, also on a broker that was down', 
   await expect
     .poll(queryOld, PATIENCE)
     .toMatchObject({ data: { result: [{ values: [[expect.anything(), '1']] }] } });
-  await last.stop();
+  if (IS_FULL) await last.stop();
   await expect.poll(preview, PATIENCE).toHaveProperty('digest');
   const { digest } = await preview();
 
@@ -75,13 +84,13 @@ test('the command shortens the stored history, also on a broker that was down', 
     expect.objectContaining({ kind: 'apply-retention' }),
   );
 
-  await cluster.restart(2);
+  if (IS_FULL) await cluster.restart(LAST);
   const rawBlocks = () =>
-    readdirSync(cluster.folderOf(2), { recursive: true }).filter((name) =>
+    readdirSync(cluster.folderOf(LAST), { recursive: true }).filter((name) =>
       /raw_.*\.block$/.test(String(name)),
     );
   const hourly = () =>
-    readdirSync(cluster.folderOf(2), { recursive: true }).filter((name) =>
+    readdirSync(cluster.folderOf(LAST), { recursive: true }).filter((name) =>
       /hourly_.*\.block$/.test(String(name)),
     );
   await expect.poll(() => hourly().length > 0 && rawBlocks(), PATIENCE).toEqual([]);
