@@ -8,7 +8,6 @@ import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { confStateOf, NO_DATA } from '@ringwatch/raft';
 import { expect, onTestFinished, test } from 'vitest';
 import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
-import { caseCount } from '../../../tools/services/seeds.mjs';
 import { SnapshotFiles } from './group/snapshot-files.ts';
 import { snapshotOf } from './group/snapshot-source.ts';
 import type { StateMachine } from './group/state-machine.ts';
@@ -95,7 +94,7 @@ async function startCluster(transports: readonly Transport[], Raft = MultiRaft) 
 /** A firewall forgets a seeded selection of connections, in one direction or in both. */
 async function checkForgottenConnections(Subject: Transport) {
   const { connections, pass, replicate } = await startCluster([Subject, Subject, Subject]);
-  for (let seed = 1; seed <= caseCount(12); seed++) {
+  for (let seed = 1; seed <= 12; seed++) {
     const random = new SeededRandom(seed);
     const share = random.next();
     for (const connection of connections()) {

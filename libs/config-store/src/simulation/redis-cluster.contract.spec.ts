@@ -2,13 +2,12 @@
 import { FENCE_CONFIG } from '@ringwatch/redis-keyspace';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { testServer } from '../../../../tools/services/index.mjs';
-import { IS_FULL, seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import { CLUSTER_WAIT, TestCluster } from '../redis/test-cluster.suite.ts';
 import { ClusterRedis } from './cluster-redis.suite.ts';
 import { simulate } from './simulate.suite.ts';
 
 const SEEDS = seedList('CONFIG_SEEDS', { quick: 1, full: 3 });
-const ROUNDS = IS_FULL ? 4 : 2;
 const PLANTED_SEEDS_MAX = 10;
 const PLANTED_BUGS = [
   { bug: 'accepts an earlier version', removed: 'return -1', violation: /^version decreased: Redis/ },
@@ -28,7 +27,7 @@ describe.skipIf(!testServer('redis').available)('on Redis Cluster', { timeout: 3
 
   async function run(seed: number) {
     const redis = new ClusterRedis(cluster);
-    const { violations } = await simulate(seed, redis, ROUNDS).finally(() => redis.close());
+    const { violations } = await simulate(seed, redis).finally(() => redis.close());
     return { violations, redis };
   }
 

@@ -37,11 +37,11 @@ export interface Outcome {
   readonly events: Readonly<Record<string, number>>;
 }
 
-export async function simulate(seed: number, redis?: SimulatedRedis, rounds = ROUNDS): Promise<Outcome> {
+export async function simulate(seed: number, redis?: SimulatedRedis): Promise<Outcome> {
   const world = await World.open(seed, redis);
   const run = new Run(world);
   try {
-    await run.play(rounds);
+    await run.play();
   } finally {
     await world.close();
   }
@@ -61,9 +61,9 @@ class Run {
     this.#world = world;
   }
 
-  async play(rounds: number): Promise<void> {
+  async play(): Promise<void> {
     const world = this.#world;
-    for (let round = 0; round < rounds && world.checker.violations.size === 0; round++)
+    for (let round = 0; round < ROUNDS && world.checker.violations.size === 0; round++)
       await this.#round(this.#backups.length > 0 && world.random.next() < 0.5);
     if (world.checker.violations.size > 0) return;
     // Purging the tombstones must not bring a document back.
