@@ -13,8 +13,13 @@ import {
 } from './tools/services/test-progress.mjs';
 
 const conditions = ['@ringwatch/source'];
-const toolPath = (name: string): string => fileURLToPath(new URL(`tools/${name}.ts`, import.meta.url));
-const SETUP_FILES = ['own-source-maps', 'share-compile-cache', 'wait-timeout', 'property-seed'].map(toolPath);
+const tempRoot = fileURLToPath(new URL('tools/temp-root.ts', import.meta.url));
+const SETUP_FILES = [
+  new URL('tools/own-source-maps.ts', import.meta.url),
+  new URL('tools/share-compile-cache.ts', import.meta.url),
+  new URL('tools/wait-timeout.ts', import.meta.url),
+  new URL('tools/property-seed.ts', import.meta.url),
+].map((url) => fileURLToPath(url));
 
 /** `npm run test:full` adds the files `*.full.SUITE.spec.ts` and the tests with the tag `full`. */
 const isFull = process.env['FULL_TESTS'] === 'true';
@@ -196,7 +201,7 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
         passWithNoTests: true,
         testTimeout: timeoutMs,
         hookTimeout: timeoutMs,
-        globalSetup: [toolPath('temp-root')],
+        globalSetup: [tempRoot],
         expect: { poll: { timeout: WAIT_TIMEOUT_MS } },
         ...overrides,
         setupFiles: [SETUP_FILES, overrides.setupFiles ?? []].flat(),

@@ -69,9 +69,10 @@ const systemTests = vitestConfig({
   testTimeout: TIMEOUT_MS,
   hookTimeout: TIMEOUT_MS,
   isolate: IS_FULL,
-  setupFiles: ['./src/worker-setup.ts', './src/self-reports-setup.ts'].map((file) =>
-    fileURLToPath(new URL(file, import.meta.url)),
-  ),
+  setupFiles: [
+    fileURLToPath(new URL('./src/worker-setup.ts', import.meta.url)),
+    fileURLToPath(new URL('./src/self-reports-setup.ts', import.meta.url)),
+  ],
   sequence: { sequencer: LongestFirst },
   projects: [
     {
