@@ -23,6 +23,7 @@ const PACKED_BYTES = 1.3;
 /** Approximate bytes of a series' hourly rollups per day. */
 const ROLLUP_DAY_BYTES = 150;
 const ROLLUP_DAYS = ROLLUP_RETENTION_MS / DAY_MS;
+const DAY_SECONDS = 86_400;
 const MIB = 1024 * 1024;
 
 /** Describes a key. Returns undefined if it is not a ringwatch key under any profile. */
@@ -96,10 +97,10 @@ interface Needs {
 }
 
 /** Estimates the Redis memory for a workload. */
-export function estimateNeeds(hosts: number, metrics: number, everySeconds: number): Needs {
+export function estimateNeeds(hosts: number, metrics: number, everySeconds: number, days: number): Needs {
   const reports = (hosts * DEFAULT_RETENTION.rawMs) / 1_000 / everySeconds;
   const bytes = (reports + hosts) * (REPORT_BYTES + METRIC_BYTES * metrics);
-  const values = (hosts * metrics * DEFAULT_RETENTION.historyMs) / 1_000 / everySeconds;
+  const values = (hosts * metrics * days * DAY_SECONDS) / everySeconds;
   return {
     rawReports: Math.round(reports),
     rawBytes: Math.ceil(bytes),
@@ -108,11 +109,11 @@ export function estimateNeeds(hosts: number, metrics: number, everySeconds: numb
   };
 }
 
-export function needsText({ rawReports, rawBytes, packedBytes, rollupBytes }: Needs): string {
+export function needsText({ rawReports, rawBytes, packedBytes, rollupBytes }: Needs, days: number): string {
   const recent = plural(rawReports, 'report');
   const lines = [
     `about ${Math.ceil(rawBytes / MIB)} MiB in Redis for ${recent} of the last 15 minutes`,
-    `about ${Math.ceil(packedBytes / MIB)} MiB for 15 days of packed history`,
+    `about ${Math.ceil(packedBytes / MIB)} MiB for ${plural(days, 'day')} of packed history`,
     `about ${Math.ceil(rollupBytes / MIB)} MiB for ${ROLLUP_DAYS} days of hourly rollups`,
   ];
   return `${lines.join('\n')}\n`;

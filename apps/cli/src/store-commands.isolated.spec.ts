@@ -29,6 +29,18 @@ test('store plan names only the limits that a fleet exceeds', async () => {
   expect(await plan('500', '500', '15', '--imported')).toMatchObject({ rawBytes: 0, broker: { flags: [] } });
 });
 
+test('store plan --days changes only the sizes of the history', async () => {
+  const plan = (...flags: string[]) => ringwatch('store', 'plan', '500', '200', '1', ...flags);
+  const usual = JSON.parse((await plan('--json')).stdout);
+  const longer = JSON.parse((await plan('--json', '--days', '30')).stdout);
+  expect(longer).toMatchObject({ packedBytes: 2 * usual.packedBytes, rollupBytes: usual.rollupBytes });
+  expect(longer.broker.memoryBytes).toBe(usual.broker.memoryBytes);
+  expect(longer.broker.diskBytes - usual.broker.diskBytes).toBe(70 * 2 ** 30);
+  expect((await plan('--days', '30')).stdout).toContain('for 30 days of packed history');
+  for (const days of ['30d', '0', '366'])
+    expect((await plan('--days', days)).error?.message).toContain(`--days ${days} is invalid`);
+});
+
 test.each(['stats', 'verify', 'repair'])('store %s without a Redis names the remedies', async (name) => {
   vi.stubEnv('RINGWATCH_REDIS_URL', undefined);
   const { error } = await ringwatch('store', name);

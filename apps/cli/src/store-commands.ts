@@ -20,6 +20,15 @@ import type { MoveOptions } from './store-move.ts';
 import { confirmHostDeletion } from './hosts/host-actions.ts';
 import { addDeleteEmbedded, checkMoveFlags, moveEmbedded } from './move/embedded-commands.ts';
 
+/** The default and the limit of the setting `historyRetentionMs`. */
+const DEFAULT_HISTORY_DAYS = 15;
+const HISTORY_DAYS_MAX = 365;
+
+interface PlanFlags {
+  readonly imported?: boolean;
+  readonly days: string;
+}
+
 type MoveFlags = Omit<MoveOptions, 'broker' | 'onProgress' | 'rate' | 'windowSeconds'> & {
   readonly rate: string;
   readonly window: string;
@@ -175,16 +184,28 @@ function addMoveAndPlanCommands(store: Command, context: CommandContext): void {
     .command('plan <hosts> <metrics> <seconds>')
     .description("estimate Redis memory and a broker's needs from the hosts, metrics per host and interval")
     .option('--imported', 'the series come from scraping, remote_write or OTLP instead of agents')
-    .action(async (first: string, second: string, third: string, flags: { readonly imported?: boolean }) => {
+    .option('--days <days>', 'the retention of the history', String(DEFAULT_HISTORY_DAYS))
+    .action(async (first: string, second: string, third: string, flags: PlanFlags) => {
       const [hosts = 0, metrics = 0, seconds = 0] = [first, second, third].map(Number);
       if (!(hosts > 0 && metrics > 0 && seconds > 0))
         throw new Failure('hosts, metrics and seconds must be positive numbers', EXIT.usage);
+      const historyDays = Number(flags.days);
+      if (!(historyDays > 0 && historyDays <= HISTORY_DAYS_MAX)) {
+        const range = `a number above 0 and at most ${HISTORY_DAYS_MAX}`;
+        throw new Failure(`--days ${flags.days} is invalid: pass ${range}`, EXIT.usage);
+      }
       const { estimateNeeds, needsText } = await import('./redis-commands.ts');
       const kind = flags.imported === true ? 'imported' : 'reports';
-      const inRedis = estimateNeeds(hosts, metrics, seconds);
+      const inRedis = estimateNeeds(hosts, metrics, seconds, historyDays);
       // Imported series have no raw tier.
       const needs = kind === 'imported' ? { ...inRedis, rawReports: 0, rawBytes: 0 } : inRedis;
-      const broker = estimateBroker({ kind, hosts, seriesPerHost: metrics, everySeconds: seconds });
-      print({ ...needs, broker }, needsText(needs) + formatBrokerNeeds(broker));
+      const broker = estimateBroker({
+        kind,
+        hosts,
+        seriesPerHost: metrics,
+        everySeconds: seconds,
+        historyDays,
+      });
+      print({ ...needs, broker }, needsText(needs, historyDays) + formatBrokerNeeds(broker));
     });
 }

@@ -227,6 +227,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'store plan': [
     ['Size Redis for 2,000 hosts with 50 metrics every 10 s', 'ringwatch store plan 2000 50 10'],
     ['Size brokers for 1,000 node exporters', 'ringwatch store plan 1000 500 15 --imported'],
+    ['Size brokers for 500 agents and 30 days of history', 'ringwatch store plan 500 200 1 --days 30'],
   ],
   'store delete-embedded': [
     ['Check that the embedded store can be deleted', 'ringwatch store delete-embedded --dry-run'],

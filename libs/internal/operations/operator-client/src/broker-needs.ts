@@ -3,7 +3,6 @@ import { formatBytes } from './text/format-bytes.ts';
 
 const GIB = 2 ** 30;
 const DAY_SECONDS = 86_400;
-const HISTORY_DAYS = 15;
 const ROLLUP_DAYS = 400;
 /** The log keeps 15 minutes in half of its limit. */
 const LOG_SECONDS = 1_800;
@@ -40,6 +39,7 @@ export interface Fleet {
   readonly hosts: number;
   readonly seriesPerHost: number;
   readonly everySeconds: number;
+  readonly historyDays: number;
 }
 
 export interface BrokerNeeds {
@@ -51,14 +51,15 @@ export interface BrokerNeeds {
   readonly flags: readonly string[];
 }
 
-export function estimateBroker({ kind, hosts, seriesPerHost, everySeconds }: Fleet): BrokerNeeds {
+export function estimateBroker(fleet: Fleet): BrokerNeeds {
+  const { kind, hosts, seriesPerHost, everySeconds, historyDays } = fleet;
   const { cpuSeconds, logBytes, historyBytes, rollupDayBytes, seriesBytes } = COSTS[kind];
   const series = hosts * seriesPerHost;
   const samplesPerSecond = series / everySeconds;
   const perSecond = (cost: { readonly report: number; readonly sample: number }): number =>
     (hosts / everySeconds) * cost.report + samplesPerSecond * cost.sample;
   const dayBytes = samplesPerSecond * DAY_SECONDS * historyBytes.sample + series * historyBytes.seriesDay;
-  const storeLimit = withHeadroom(HISTORY_DAYS * dayBytes);
+  const storeLimit = withHeadroom(historyDays * dayBytes);
   const logLimit = withHeadroom(LOG_SECONDS * perSecond(logBytes));
   const headBytes = series * HEAD.seriesBytes + samplesPerSecond * HEAD.seconds * HEAD.sampleBytes;
   const limits: typeof DEFAULT_LIMITS = {
