@@ -268,7 +268,7 @@ test('the editor duplicates a panel, and sets its options and the tags without J
   await expectTexts(panelOf(page, 'Wait (copy)').getByRole('cell'), ['Slow', '1.500', '0.010']);
 });
 
-test('a dashboard opens from a marked copy while config-sync is stopped', { tags: ['full'] }, async () => {
+test('a dashboard opens from a marked copy while config-sync is stopped', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-stale-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const start = async (name: string, ...flags: string[]): Promise<ChildApp> => {
