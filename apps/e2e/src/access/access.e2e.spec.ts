@@ -143,7 +143,7 @@ test.each(APPS)('%s enforces the rights of a token on every route', async (name)
     const isRight = wanted === undefined ? !hasFailed && status !== 401 && status !== 403 : status === wanted;
     if (!isRight) wrong.push(`${route.method} ${route.url} with ${who}: ${status}`);
   };
-  // The assets share one declaration, so `npm test` requests only the first ones.
+  // The assets share one declaration, so `npm test` requests only the first assets.
   const omitted = IS_FULL ? [] : open.filter(isAsset).slice(ASSET_ROUTES_QUICK);
   for (const route of routes.filter(({ method, url }) => !omitted.includes(`${method} ${url}`))) {
     const isOpen = route.right === 'open';

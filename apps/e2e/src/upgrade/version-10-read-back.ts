@@ -10,7 +10,7 @@ import { WAIT } from './read-back.ts';
 import { readAppliedRetentions, readRetirements } from './version-10-state.ts';
 import { storedPoints } from './version-7-read-back.ts';
 
-/** The snapshots have one retirement and one applied retention, and the logs have the others. */
+/** The snapshots have one retirement and one applied retention, and the logs have the later changes. */
 export async function expectRetirementsAndRetentions(system: Launched, data: Version10Data): Promise<void> {
   expect(data.retirements.length).toBeGreaterThan(1);
   expect(data.appliedRetentions.length).toBeGreaterThan(1);
