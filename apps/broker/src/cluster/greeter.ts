@@ -1,4 +1,7 @@
-/** The client side of the membership protocol. A connection is replaced whenever a request on it fails. */
+/**
+ * The client side of the membership protocol. A connection is replaced whenever a request on it fails. It
+ * stays open for its other requests, because a proposal may take longer than a greeting.
+ */
 import type { Socket } from 'node:net';
 import type { PeerCertificate } from 'node:tls';
 import { ClientTCP } from '@nestjs/microservices';
@@ -40,10 +43,13 @@ interface Contact {
   readonly client: AbortingClient;
   /** The name in the peer's certificate; undefined without certificates. */
   name?: string | undefined;
+  requestsInFlight: number;
 }
 
 export class Greeter implements GreetingClient {
   readonly #contacts = new Map<string, Contact>();
+  /** The replaced connections that have requests in flight. */
+  readonly #draining = new Set<Contact>();
   /** By address: the cause of the failure that was logged last. */
   readonly #loggedCauses = new Map<string, string>();
 
@@ -81,7 +87,9 @@ export class Greeter implements GreetingClient {
   }
 
   close(): void {
-    for (const address of this.#contacts.keys()) this.#disconnect(address);
+    for (const { client } of [...this.#contacts.values(), ...this.#draining]) client.close();
+    this.#contacts.clear();
+    this.#draining.clear();
   }
 
   async #greet(address: string, asker: GreetingRequest): Promise<Greeting | undefined> {
@@ -109,23 +117,25 @@ export class Greeter implements GreetingClient {
     return this.certificates === undefined || this.#contacts.get(address)?.name === nameIn(id);
   }
 
-  #send<T>(address: string, pattern: string, message: object, timeoutMs: number): Promise<T> {
-    let contact = this.#contacts.get(address);
-    if (contact === undefined) {
-      contact = contactAt(address, this.certificates);
-      this.#contacts.set(address, contact);
+  async #send<T>(address: string, pattern: string, message: object, timeoutMs: number): Promise<T> {
+    const contact = this.#contacts.get(address) ?? contactAt(address, this.certificates);
+    this.#contacts.set(address, contact);
+    contact.requestsInFlight++;
+    try {
+      return await firstValueFrom(contact.client.send<T>(pattern, message).pipe(timeout(timeoutMs)));
+    } catch (error) {
+      // After a network outage, TCP backoff takes longer than a new connection.
+      if (this.#contacts.get(address) === contact) this.#replace(address, contact);
+      throw error;
+    } finally {
+      contact.requestsInFlight--;
+      if (contact.requestsInFlight === 0 && this.#draining.delete(contact)) contact.client.close();
     }
-    const answer = firstValueFrom(contact.client.send<T>(pattern, message).pipe(timeout(timeoutMs)));
-    // Reconnect after a failure: after a network outage, TCP backoff takes longer than a new connection.
-    answer.catch(() => {
-      if (this.#contacts.get(address) === contact) this.#disconnect(address);
-    });
-    return answer;
   }
 
-  #disconnect(address: string): void {
-    this.#contacts.get(address)?.client.close();
+  #replace(address: string, contact: Contact): void {
     this.#contacts.delete(address);
+    this.#draining.add(contact);
   }
 }
 
@@ -147,6 +157,6 @@ function contactAt(address: string, certificates: Certificates | undefined): Con
       },
     }),
   });
-  const contact: Contact = { client };
+  const contact: Contact = { client, requestsInFlight: 0 };
   return contact;
 }

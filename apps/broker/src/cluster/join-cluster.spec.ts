@@ -106,7 +106,7 @@ function greeterAt(address: string, Subject = Greeter) {
     const answers = await greeter.ask({ member: profileOf('a') }, [address]);
     return answers.get(address)?.member.id;
   };
-  return { greet, logger };
+  return { greeter, greet, logger };
 }
 
 /** Silences a working connection, and greets twice. */
@@ -137,6 +137,21 @@ test('that check finds a planted bug', async () => {
   );
   const { hasReconnected } = await greetAfterFault(planted.Greeter);
   expect(hasReconnected()).toBe(false);
+});
+
+test('a proposal outlasts a greeting that times out on its connection', async () => {
+  const port = await freePort();
+  const { promise: committed, resolve: commit } = Promise.withResolvers<void>();
+  // The server never sends the greeting.
+  const handler = { greet: () => new Promise(() => undefined) as never, propose: () => committed };
+  closers.push(await listenForGreetings(handler, { host: '127.0.0.1', port }));
+  const { greeter, greet } = greeterAt(`127.0.0.1:${port}`);
+  const entry = { kind: 'join', member: profileOf('a') } as const;
+  const proposed = greeter.propose(`127.0.0.1:${port}`, { clusterId: 'ours', entry, isHandedOn: false });
+  const outcome = proposed.then(() => 'committed', String);
+  expect(await greet()).toBeUndefined();
+  commit();
+  expect(await outcome).toBe('committed');
 });
 
 test('a broker is greeted at an IPv6 address', async () => {
