@@ -49,7 +49,9 @@ test('a lower --store-bytes-max frees disk space, and keeps the newest samples a
   aged.cluster.flags = [...aged.cluster.flags, `--store-bytes-max=${limit}`];
   await aged.resume();
   await expect.poll(() => measure().rawBlockBytes, WAIT).toBeLessThan(limit);
-  expect(before.totalBytes - measure().totalBytes).toBeGreaterThan(0.4 * before.rawBlockBytes);
+  // The eviction may still be rewriting a block.
+  const after = await measureSteadyStore(aged.cluster.folderOf(0));
+  expect(before.totalBytes - after.totalBytes).toBeGreaterThan(0.4 * before.rawBlockBytes);
   const newest = { ...SETTLED, startMs: SETTLED.endMs - HOUR_MS };
   await aged.onEach((reader) => checkSamples(reader, aged.model, newest));
   await aged.onEach((reader) => {
