@@ -119,6 +119,16 @@ export class BackupController {
   endRestoreMode(): void {
     this.restoreMode.end();
   }
+
+  @Route({
+    post: 'settle',
+    right: 'operate',
+    id: 'settleHistory',
+    summary: "Flushes this broker's log to the embedded store, and rolls up the expired rows",
+  })
+  settleHistory(): Promise<void> {
+    return this.restoreMode.settle();
+  }
 }
 
 /** @throws {Fault} `invalid_argument`: `request_invalid`, `host_id_invalid`. */

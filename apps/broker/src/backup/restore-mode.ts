@@ -18,7 +18,7 @@ export class RestoreMode {
     private readonly settings: Pick<SettingsHolder, 'liftLimits'>,
     private readonly clock: Clock,
     private readonly logger: Logger,
-    private readonly settle: () => Promise<void>,
+    readonly settle: () => Promise<void>,
   ) {}
 
   /** Begins the mode, or extends it by {@link RESTORE_LEASE_MS}. */

@@ -90,6 +90,7 @@ export async function importPrometheus(
     warn: log,
   });
   checkpoint.delete();
+  await routes.settleHistory();
   return {
     since: isoOf(from.startMs),
     until: isoOf(from.endMs),

@@ -134,5 +134,6 @@ export class RestoreSession {
     clearInterval(this.#timer);
     await this.#renewal;
     await Promise.allSettled(this.#brokers.map((broker) => broker.endRestoreMode()));
+    await new BackupRoutes(this.#broker).settleHistory();
   }
 }

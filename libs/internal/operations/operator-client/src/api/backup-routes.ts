@@ -83,6 +83,18 @@ export class BackupRoutes {
   async endRestoreMode(): Promise<void> {
     await this.broker.request('DELETE', 'backup/restore-mode');
   }
+
+  /**
+   * Waits until no broker reports a gap for the rows that have expired in its log. Never rejects, because a
+   * periodic flush ends such a gap too.
+   */
+  async settleHistory(): Promise<void> {
+    const members = await this.broker.membersIfReadable();
+    const active = members.filter(({ state }) => state === 'active');
+    // A single broker may be reachable only at the address that the operator gave.
+    const brokers = members.length <= 1 ? [this.broker] : active.map((member) => this.broker.member(member));
+    await Promise.allSettled(brokers.map((broker) => broker.request('POST', 'backup/settle')));
+  }
 }
 
 /** @returns a function from a host id to its retention in milliseconds; Infinity where no glob matches. */
