@@ -141,7 +141,8 @@ test('that check finds a planted bug', async () => {
 
 test('a proposal outlasts a greeting that times out on its connection', async () => {
   const port = await freePort();
-  const { promise: committed, resolve: commit } = Promise.withResolvers<void>();
+  let commit = (): void => undefined;
+  const committed = new Promise<void>((resolve) => (commit = resolve));
   // The server never sends the greeting.
   const handler = { greet: () => new Promise(() => undefined) as never, propose: () => committed };
   closers.push(await listenForGreetings(handler, { host: '127.0.0.1', port }));

@@ -80,11 +80,12 @@ start_machine() {
   done
 }
 
+# With a socket as its input, bash would read the .bashrc of the machine that runs the trial.
 ssh() {
   nsenter --all --target "$(cat "$folder/pid-${1#root@}")" \
     env -i HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin \
     npm_config_cache="$npm_config_cache" npm_config_offline=true npm_config_registry="$npm_config_registry" \
-    bash -c "cd; $2"
+    bash --norc -c "cd; $2"
 }
 
 workstation() {
