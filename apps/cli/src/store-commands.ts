@@ -1,4 +1,5 @@
 /** The commands that inspect and change stored data. */
+import { HISTORY_RETENTION_MAX_MS } from '@ringwatch/config-store/internal';
 import { toFault } from '@ringwatch/kernel';
 import {
   EXIT,
@@ -8,6 +9,8 @@ import {
   estimateBroker,
   formatBrokerNeeds,
 } from '@ringwatch/operator-client';
+import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
+import { DAY_MS } from '@ringwatch/samples/internal';
 import { Option, type Command } from 'commander';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
@@ -20,9 +23,8 @@ import type { MoveOptions } from './store-move.ts';
 import { confirmHostDeletion } from './hosts/host-actions.ts';
 import { addDeleteEmbedded, checkMoveFlags, moveEmbedded } from './move/embedded-commands.ts';
 
-/** The default and the limit of the setting `historyRetentionMs`. */
-const DEFAULT_HISTORY_DAYS = 15;
-const HISTORY_DAYS_MAX = 365;
+const DEFAULT_HISTORY_DAYS = DEFAULT_RETENTION.historyMs / DAY_MS;
+const HISTORY_DAYS_MAX = HISTORY_RETENTION_MAX_MS / DAY_MS;
 
 interface PlanFlags {
   readonly imported?: boolean;

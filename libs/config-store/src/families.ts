@@ -67,6 +67,7 @@ const HOST_LABELS = ['host_name', 'instance', 'host', 'job'];
 
 /** The default of `haPairs.failoverMs`. */
 export const HA_FAILOVER_MS = 30_000;
+export const HISTORY_RETENTION_MAX_MS = 365 * DAY_MS;
 
 const haPairs = z
   .strictObject({
@@ -100,7 +101,7 @@ const attributeName = z
 export const brokerSettings = z
   .strictObject({
     rawRetentionMs: durationMs(DAY_MS).optional().describe('Lifetime of raw reports in Redis, milliseconds'),
-    historyRetentionMs: durationMs(365 * DAY_MS)
+    historyRetentionMs: durationMs(HISTORY_RETENTION_MAX_MS)
       .optional()
       .describe('Lifetime of packed history, milliseconds'),
     intervalMs: z
@@ -215,7 +216,7 @@ const route = z
       .optional()
       .describe('Significant digits to which values are rounded; if absent, no rounding'),
     rawRetentionMs: durationMs(DAY_MS).optional().describe('Lifetime of its raw reports, milliseconds'),
-    historyRetentionMs: durationMs(365 * DAY_MS)
+    historyRetentionMs: durationMs(HISTORY_RETENTION_MAX_MS)
       .optional()
       .describe('Lifetime of its packed history, milliseconds'),
     priority: z

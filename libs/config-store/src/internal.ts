@@ -6,7 +6,7 @@ export { reportVersions } from './consumers/version-reporter.ts';
 export { pageOfDocuments } from './consumers/document-page.ts';
 export { DashboardIndex } from './dashboards/dashboard-index.ts';
 export { DashboardMirror } from './dashboards/dashboard-mirror.ts';
-export { checkKey, checkValue, HA_FAILOVER_MS } from './families.ts';
+export { checkKey, checkValue, HA_FAILOVER_MS, HISTORY_RETENTION_MAX_MS } from './families.ts';
 export { idOf, type AuthorityState } from './document.ts';
 export { Wakeup } from './wakeup.ts';
 export { parseBkmonitorRoot } from './bkmonitor/formats.ts';

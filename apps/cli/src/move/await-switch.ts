@@ -18,7 +18,7 @@ export async function awaitSwitch(broker: BrokerApi): Promise<void> {
 
 async function isPending(broker: BrokerApi): Promise<boolean> {
   const { members } = await broker.cluster();
-  const apis = members.length === 1 ? [broker] : members.map((member) => broker.member(member));
+  const apis = members.map((member) => broker.reach(member, members));
   const statuses = await Promise.all(apis.map((api) => api.status()));
   return statuses.some(({ storeSwitch }) => storeSwitch?.phase === 'embedded');
 }

@@ -88,7 +88,7 @@ export class EmbeddedMove {
 
   async #readMembers(): Promise<Member[]> {
     const { members } = await this.broker.cluster();
-    const apis = members.length === 1 ? [this.broker] : members.map((member) => this.broker.member(member));
+    const apis = members.map((member) => this.broker.reach(member, members));
     return Promise.all(apis.map(async (api) => ({ api, status: await readStatus(api) })));
   }
 

@@ -48,14 +48,8 @@ export class RestoreSession {
   static async open(broker: BrokerApi, system: SystemDescription): Promise<RestoreSession> {
     const { isShared, forwardsRollups = isShared } = system;
     const { members } = await broker.cluster();
-    const active = members.filter(({ state }) => state === 'active');
-    // A single broker may be reachable only at the address that the operator gave.
-    const brokers = members.length === 1 ? [broker] : active.map((member) => broker.member(member));
-    const session = new RestoreSession(
-      broker,
-      brokers.map((one) => new BackupRoutes(one)),
-      forwardsRollups,
-    );
+    const brokers = broker.reachActive(members).map((one) => new BackupRoutes(one));
+    const session = new RestoreSession(broker, brokers, forwardsRollups);
     session.#checksRollups = system.refillsReports !== true;
     for (const member of isShared ? [] : members) {
       if (member.state !== 'down' || isReplaced(member, members)) continue;

@@ -114,10 +114,8 @@ export async function locateReplicas(broker: BrokerApi): Promise<ClusterReplicas
   const replicas = located.replicas.map((ids, partition) => {
     const holders = ids.flatMap((id) => members.filter((member) => member.id === id));
     return holders.map((member) => {
-      // A single broker may be reachable only at the address that the operator gave.
-      const api = members.length === 1 ? broker : broker.member(member);
       return new ReplicaClient(
-        api,
+        broker.reach(member, members),
         partition,
         member.name ?? shortId(member.id),
         member.state === 'down',

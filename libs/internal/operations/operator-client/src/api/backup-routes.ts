@@ -89,10 +89,7 @@ export class BackupRoutes {
    * periodic flush ends such a gap too.
    */
   async settleHistory(): Promise<void> {
-    const members = await this.broker.membersIfReadable();
-    const active = members.filter(({ state }) => state === 'active');
-    // A single broker may be reachable only at the address that the operator gave.
-    const brokers = members.length <= 1 ? [this.broker] : active.map((member) => this.broker.member(member));
+    const brokers = this.broker.reachActive(await this.broker.membersIfReadable());
     await Promise.allSettled(brokers.map((broker) => broker.request('POST', 'backup/settle')));
   }
 }

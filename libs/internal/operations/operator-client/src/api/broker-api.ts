@@ -124,6 +124,17 @@ export class BrokerApi {
     return this.at(addresses['http'] && this.#replaceWildcard(addresses['http']));
   }
 
+  /** Like {@link member}, except that a single broker may be reachable only at the operator's address. */
+  reach(member: Cluster['members'][number], members: Cluster['members']): BrokerApi {
+    return members.length === 1 ? this : this.member(member);
+  }
+
+  /** A client of each active broker, or of this broker if `members` lists no other. */
+  reachActive(members: Cluster['members']): BrokerApi[] {
+    if (members.length <= 1) return [this];
+    return members.filter(({ state }) => state === 'active').map((member) => this.member(member));
+  }
+
   #replaceWildcard(address: string): string {
     const parsed = parseHostPort(address);
     return parsed !== undefined && isWildcard(parsed.host)
