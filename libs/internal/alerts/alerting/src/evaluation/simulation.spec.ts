@@ -2,6 +2,7 @@ import { ControlState } from '@ringwatch/cluster';
 import { afterEach, expect, test, vi } from 'vitest';
 import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import { DeliveryLedger } from '../delivery/delivery-ledger.ts';
+import { WebhookRecord } from '../delivery/webhook-record.ts';
 import type { AlertNotice } from '../rule.ts';
 import { SilenceIndex } from '../silences/silence-index.ts';
 import { ControlReplica } from './control-model.suite.ts';
@@ -12,6 +13,9 @@ import { AlertSimulation } from './simulation.suite.ts';
 /** `ALERT_SEEDS=500` runs a longer search. */
 const SEEDS = seedList('ALERT_SEEDS', { quick: 1, full: 24 });
 const TIMEOUT = { timeout: 120_000 };
+const keyOf = ({ labels, startsAtMs, isResolved }: AlertNotice): string =>
+  JSON.stringify([labels, startsAtMs, isResolved]);
+const selectAlerts = Reflect.get(WebhookRecord.prototype, 'select');
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -47,11 +51,22 @@ const BUGS: Record<string, (options: EvaluatorOptions) => Partial<EvaluatorOptio
     return {};
   },
   'a silence withholds every resolution': () => {
-    vi.spyOn(SilenceIndex.prototype, 'findWithheld').mockImplementation(function (
+    const withheld = new Set<string>();
+    vi.spyOn(SilenceIndex.prototype, 'findWithheld').mockImplementation(async function (
       this: SilenceIndex,
       notices,
     ) {
-      return this.findSilenced(notices);
+      const silenced = await this.findSilenced(notices);
+      for (const notice of silenced) if (notice.isResolved) withheld.add(keyOf(notice));
+      return silenced;
+    });
+    // The record of deliveries or a later repetition would otherwise release the resolution.
+    vi.spyOn(WebhookRecord.prototype, 'select').mockImplementation(async function (
+      this: WebhookRecord,
+      ...call
+    ) {
+      const selected = await selectAlerts.apply(this, call);
+      return new Set([...selected].filter((alert) => !withheld.has(keyOf(alert))));
     });
     return {};
   },
@@ -79,8 +94,7 @@ const BUGS: Record<string, (options: EvaluatorOptions) => Partial<EvaluatorOptio
   },
   'alerts are not sent again': ({ notifier }) => {
     const sent = new Set<string>();
-    const isNew = ({ labels, startsAtMs, isResolved }: AlertNotice): boolean =>
-      sent.size < sent.add(JSON.stringify([labels, startsAtMs, isResolved])).size;
+    const isNew = (alert: AlertNotice): boolean => sent.size < sent.add(keyOf(alert)).size;
     return { notifier: { ...notifier, send: (alerts) => notifier.send(alerts.filter(isNew)) } };
   },
 };

@@ -12,20 +12,23 @@ import { HostPages } from './host-pages.ts';
 
 const SEEDS = seedCount('HEAD_MODEL_SEEDS', { quick: 1, full: 120 });
 const OPERATIONS = 25;
-const TIMEOUT = { timeout: 120_000 + SEEDS * 5_000 };
+const BATCH_SEEDS = 10;
+const FIRST_SEEDS = Array.from({ length: Math.ceil(SEEDS / BATCH_SEEDS) }, (_, i) => i * BATCH_SEEDS);
+const TIMEOUT = { timeout: 720_000 };
 
 afterEach(() => void vi.restoreAllMocks());
 
-test('the head gives the results of the scan', TIMEOUT, async () => {
+test.each(FIRST_SEEDS)('the head gives the results of the scan, from seed %i', TIMEOUT, async (first) => {
+  const seeds = Math.min(BATCH_SEEDS, SEEDS - first);
   const counts = { head: 0, mixed: 0 };
-  for (let seed = 0; seed < SEEDS; seed++) {
+  for (let seed = first; seed < first + seeds; seed++) {
     const model = new HeadModel(seed);
     expect(await model.run(OPERATIONS), `seed ${seed}`).toBeUndefined();
     counts.head += model.counts.head;
     counts.mixed += model.counts.mixed;
   }
-  expect(counts.head).toBeGreaterThan(20 * SEEDS);
-  expect(counts.mixed).toBeGreaterThan(15 * SEEDS);
+  expect(counts.head).toBeGreaterThan(20 * seeds);
+  expect(counts.mixed).toBeGreaterThan(15 * seeds);
 });
 
 function changeEvents(change: (event: FeedEvent) => FeedEvent | undefined): void {
