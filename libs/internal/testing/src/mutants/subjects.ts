@@ -28,7 +28,7 @@ const otherScenarios = env['RAFT_CONFORMANCE_DIR'] ?? '';
 
 export const SUBJECTS: Readonly<Record<string, Subject>> = {
   raft: {
-    packages: ['kernel', 'raft', 'raft-node', 'testing'],
+    packages: ['kernel', 'raft', 'raft-node', 'testing', 'tls'],
     bugs: [...CORE_BUGS, ...DRIVER_BUGS].toSorted((a, b) =>
       a.id.localeCompare(b.id, 'en', { numeric: true }),
     ),

@@ -86,9 +86,10 @@ export async function soakReplica(options: SoakOptions): Promise<SoakResult> {
   return { counters: soak.counters, violation: soak.violation };
 }
 
-/** A short soak run, with a restart every half hour. */
+/** A short soak run, with a restart every half hour, or for every third seed every five minutes. */
 export function soakHalfDay({ seed }: { readonly seed: number }): Promise<SoakResult> {
-  return soakReplica({ seed, durationMs: HALF_DAY_MS, starts: 24 });
+  const starts = seed % 3 === 0 ? HALF_DAY_MS / RESTLESS_LIFE_MS : 24;
+  return soakReplica({ seed, durationMs: HALF_DAY_MS, starts });
 }
 
 class Soak {
