@@ -114,7 +114,10 @@ export class SealedHistory {
       if (!gone.has(name)) this.#listedAt.set(name, this.#generation);
       gone.delete(name);
     }
-    for (const name of gone) this.#listedAt.delete(name);
+    for (const name of gone) {
+      this.#listedAt.delete(name);
+      this.reader.forget(name);
+    }
   }
 
   /** Excludes the local blocks from reads and deletions, once Redis has their history. Their files stay. */
@@ -184,6 +187,7 @@ export class SealedHistory {
       if (this.isHeld(generation)) return;
       await this.options.bucket.delete(name);
       this.#retiredAt.delete(name);
+      this.reader.forget(name);
     }
   }
 

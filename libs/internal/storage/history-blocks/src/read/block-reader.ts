@@ -116,6 +116,14 @@ export class BlockReader {
     });
   }
 
+  /** Frees the decoded index of a block that has been merged or deleted. */
+  forget(name: string): void {
+    const contents = this.#cache.peek(name) as Contents | undefined;
+    if (contents === undefined) return;
+    const postings = contents.postings.map(([, part]) => part);
+    for (const key of [name, contents.hosts, ...contents.pages, ...postings]) this.#cache.delete(key);
+  }
+
   /** Reads parts without verifying them. Neighbours share a request. */
   async parts(
     { name, bytes }: StoredObject,

@@ -2,7 +2,8 @@
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { expect, test } from 'vitest';
+import { LRUCache } from 'lru-cache';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import type { Bucket } from '../bucket/bucket.ts';
 import { verifyBlock, writeBlock } from '../build/jobs.ts';
@@ -116,6 +117,22 @@ test.each(SEEDS)(
     }
   },
 );
+
+test('forgetting a block frees every part of its index', async () => {
+  const { bucket, block } = await open(1, 6, 10);
+  const reader = new BlockReader(bucket, 1e6);
+  const contents = await reader.contents(block);
+  const parts = [contents.hosts, ...contents.pages, ...contents.postings.map(([, part]) => part)];
+  await reader.hosts(block);
+  await reader.pages(block, contents.pages);
+  for (const [label] of contents.postings) await reader.postings(block, label);
+  const deleted = vi.spyOn(LRUCache.prototype, 'delete');
+  onTestFinished(() => deleted.mockRestore());
+  reader.forget('another block');
+  reader.forget(block.name);
+  expect(deleted.mock.results.map(({ value }) => value)).toEqual([block.name, ...parts].map(() => true));
+  expect(deleted.mock.contexts[0]).toHaveProperty('size', 0);
+});
 
 test('the verification finds a flipped bit in every byte, and no read returns a wrong row', async () => {
   const { below, file, bucket, block, read } = await open(1, 6, 10);

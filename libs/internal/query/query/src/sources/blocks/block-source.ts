@@ -118,10 +118,18 @@ export class BlockSource implements Source {
     });
     const partitions = view.partitions.map((sealed) => {
       const blocks = sealed.blocks ?? (known[sealed.partition] as KnownCatalogue).blocks;
-      this.#catalogues[sealed.partition] = { generation: view.mark.generation, blocks };
+      this.#setCatalogue(sealed.partition, { generation: view.mark.generation, blocks });
       return new PartitionBlocks(shared, sealed, blocks);
     });
     return { partitions, remaining: remainingSlices(context, slice, view) };
+  }
+
+  #setCatalogue(partition: number, catalogue: KnownCatalogue): void {
+    const previous = this.#catalogues[partition]?.blocks ?? [];
+    this.#catalogues[partition] = catalogue;
+    if (previous === catalogue.blocks) return;
+    const listed = new Set(catalogue.blocks.map(({ name }) => name));
+    for (const { name } of previous) if (!listed.has(name)) this.#reader.forget(name);
   }
 }
 
