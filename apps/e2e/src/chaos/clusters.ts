@@ -59,6 +59,8 @@ function checkPaces(trial: Trial, paces: readonly number[]): void {
 
 export const clusterKill: Scenario = {
   rounds: 50,
+  // The first rounds are slow, and must not decide the median rate.
+  roundsMin: 5,
   stores: BOTH_STORES,
   async run(trial, rounds) {
     const cluster = await startCluster(trial);
@@ -109,6 +111,7 @@ export const clusterCrash: Scenario = {
 /** Kills brokers and freezes the control group's leader while clients change the cluster. */
 export const controlHistory: Scenario = {
   rounds: 12,
+  roundsMin: FREEZE_EVERY,
   stores: ['embedded'],
   async run(trial, rounds) {
     const cluster = await startCluster(trial);

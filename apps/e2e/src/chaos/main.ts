@@ -182,6 +182,11 @@ async function interrupt(): Promise<void> {
   exit(130);
 }
 
+function roundsOf(scenario: Scenario): number {
+  if (values.short) return Number(values.rounds ?? 1);
+  return Math.max(Number(values.rounds ?? scenario.rounds), scenario.roundsMin ?? 0);
+}
+
 async function attempt(name: string, store: StoreKind): Promise<void> {
   const scenario = SCENARIOS[name] as Scenario;
   const say = (line: string): void => void stdout.write(`${name}, ${store}: ${line}\n`);
@@ -190,7 +195,7 @@ async function attempt(name: string, store: StoreKind): Promise<void> {
   if (values.guarded && scenario.unguarded !== undefined) return say(`skipped: ${scenario.unguarded}`);
   const part = `${name}, ${store}`;
   if (readPassed().some((passed) => passed.name === part)) return say('passed before the run was resumed');
-  const rounds = Number(values.rounds ?? (values.short ? 1 : scenario.rounds));
+  const rounds = roundsOf(scenario);
   let trial: Trial | undefined;
   let isFailed = false;
   try {

@@ -26,6 +26,8 @@ const VMAGENT_LOSSES =
 /** A round lasts one minute. */
 export const remoteWrite: Scenario = {
   rounds: 10,
+  // Queries with an offset need data before it.
+  roundsMin: 3,
   stores: BOTH_STORES,
   unguarded: 'its senders present no token',
   async run(trial, minutes) {

@@ -11,6 +11,8 @@ export interface ScenarioFlags {
 /** One kind of fault, repeated for a number of rounds. */
 export interface Scenario {
   readonly rounds: number;
+  /** The fewest rounds that the scenario's checks need. A smaller `--rounds` is raised to it. */
+  readonly roundsMin?: number;
   readonly stores: readonly StoreKind[];
   /** True if the scenario needs root, for example to mount disks. */
   readonly needsRoot?: boolean;
