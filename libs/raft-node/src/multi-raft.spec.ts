@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { confStateOf, NO_DATA } from '@ringwatch/raft';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { SnapshotFiles } from './group/snapshot-files.ts';
 import { snapshotOf } from './group/snapshot-source.ts';
 import { MultiRaft } from './multi-raft.ts';
@@ -26,27 +26,59 @@ function idleNode() {
     defer: (turn) => void turns.push(turn),
   });
   const failures: string[] = [];
-  raft.open({
-    id: 1,
-    members: confStateOf([1]),
-    onFailed: ({ message }) => void failures.push(message),
-    machine: {
-      apply: (_, done) => done(),
-      snapshot: (done) => done(snapshotOf(NO_DATA)),
-      restore: (_, source, done) => {
-        source.close();
-        done();
+  const open = (id: number, onApply?: () => void) =>
+    raft.open({
+      id,
+      members: confStateOf([1]),
+      onFailed: ({ message }) => void failures.push(message),
+      machine: {
+        apply: (_, done) => {
+          onApply?.();
+          done();
+        },
+        snapshot: (done) => done(snapshotOf(NO_DATA)),
+        restore: (_, source, done) => {
+          source.close();
+          done();
+        },
       },
-    },
-  });
-  const work = async (): Promise<void> => {
-    for (let i = 0; i < 20; i++) {
-      turns.shift()?.();
-      await new Promise(setImmediate);
-    }
+    });
+  open(1);
+  const turn = async (): Promise<void> => {
+    turns.shift()?.();
+    await new Promise(setImmediate);
   };
-  return { raft, work, failures };
+  const work = async (): Promise<void> => {
+    for (let i = 0; i < 20; i++) await turn();
+  };
+  return { raft, clock: shared.clock, open, turn, work, failures };
 }
+
+test('slow groups take separate turns, and none is starved', async () => {
+  const { raft, clock, open, turn } = idleNode();
+  let spentMs = 0;
+  vi.spyOn(clock, 'monotonicMs').mockImplementation(() => spentMs);
+  const applied: number[] = [];
+  const groups = [2, 3, 4].map((id) =>
+    open(id, () => {
+      spentMs += 1_000;
+      applied.push(id);
+    }),
+  );
+  for (const group of groups) group.campaign();
+  while (!groups.every(({ isLeader }) => isLeader)) await turn();
+  const proposals = groups.map((group) => group.propose(Uint8Array.of(1)));
+  const perTurn = new Set<number>();
+  while (applied.length < groups.length) {
+    const before = applied.length;
+    await turn();
+    perTurn.add(applied.length - before);
+  }
+  expect(Math.max(...perTurn)).toBe(1);
+  expect(applied).toEqual([2, 3, 4]);
+  await Promise.all(proposals);
+  await raft.close();
+});
 
 test('a removal is rejected if Raft is closed during or before it', async () => {
   const { raft, work } = idleNode();

@@ -11,6 +11,8 @@
  * 5. While its disk is full, a node transfers its leaderships and continues as a follower. It logs this once.
  * 6. A node rests while it is the only member of all its groups and has no work. It then ticks once per
  *    REST_MS, and resumes its normal rate after the first turn that leaves work.
+ * 7. A turn starts no further group after TURN_MS_MAX, so that peers are served while a log is replayed. The
+ *    remaining groups go first in the next turn.
  *
  * Tested by hand-over.spec.ts, lost-leader.spec.ts, group/full-disk.spec.ts and the simulation in
  * libs/internal/testing/src/raft-simulation.
@@ -56,6 +58,7 @@ const DISK_FULL_PAUSE_TIMEOUTS = 10;
 const FIRST_TERM = 1;
 const SOON_MS = 1;
 const REST_MS = 1_000;
+const TURN_MS_MAX = 50;
 
 export class MultiRaft implements GroupContext {
   readonly nodeId: NodeId;
@@ -226,15 +229,29 @@ export class MultiRaft implements GroupContext {
     if (this.#closed || this.#broken !== undefined) return;
     const hasTicked = this.#tickDue;
     if (hasTicked) this.#tick();
-    const groups = [...this.#awake];
-    this.#awake.clear();
-    for (const group of groups) group.turn();
+    const groups = this.#turnGroups();
     if (this.#ticksSinceBeat >= quietTicksOf(this.timing)) this.#beat();
     this.transport.flush();
     this.#makeDurable(groups);
     for (const group of groups) if (group.hasWork) this.wake(group);
     this.#options.wal.prepare();
     if (hasTicked || this.#isResting) this.#updateRest(hasTicked);
+  }
+
+  /** Invariant 7. Returns the groups that had their turn. */
+  #turnGroups(): TurnTaker[] {
+    const { clock } = this.#options;
+    const endMs = clock.monotonicMs() + TURN_MS_MAX;
+    const groups = [...this.#awake];
+    for (const [i, group] of groups.entries()) {
+      if (i > 0 && clock.monotonicMs() > endMs) {
+        this.#schedule();
+        return groups.slice(0, i);
+      }
+      this.#awake.delete(group);
+      group.turn();
+    }
+    return groups;
   }
 
   /** Invariant 6. */
