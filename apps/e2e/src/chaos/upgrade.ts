@@ -24,6 +24,8 @@ interface Release {
   readonly commit: string;
   readonly clusterVersion: number;
   readonly hasFramedTransport: boolean;
+  /** The report rate of the upgrade with gateways. Default: {@link WITH_GATEWAYS_PER_SECOND}. */
+  readonly reportsPerSecond?: number;
 }
 
 /** A release with the paths of its programs. */
@@ -48,7 +50,13 @@ export const version8Upgrade = upgradeFrom({
   clusterVersion: 8,
   hasFramedTransport: true,
 });
-export const olderUpgrade = upgradeFrom({ commit: '0eb16cb', clusterVersion: 7, hasFramedTransport: false });
+export const olderUpgrade = upgradeFrom({
+  commit: '0eb16cb',
+  clusterVersion: 7,
+  hasFramedTransport: false,
+  // At the default rate, this release's own rules time out on two cores before any broker is upgraded.
+  reportsPerSecond: 250,
+});
 
 function upgradeFrom(release: Release): Scenario {
   const run = async (trial: Trial): Promise<void> => {
@@ -79,7 +87,7 @@ async function upgradeWithGateways(trial: Trial, release: BuiltRelease): Promise
   const { brokers } = cluster;
   const gateways = await startMixedGateways(folder, brokers, gatewayMain);
   await trial.backfill(brokers[0] as ChildApp);
-  const clients = await loadOf(brokers, trial.scaled(WITH_GATEWAYS_PER_SECOND));
+  const clients = await loadOf(brokers, trial.scaled(release.reportsPerSecond ?? WITH_GATEWAYS_PER_SECOND));
   const writes = new NumberedWrites(() => brokers.map(({ http }) => http));
   const load = new GatewayLoad(writes, gateways);
   trial.onEnd(() => load.stop());
