@@ -34,7 +34,12 @@ function createCluster(problems: readonly (string | undefined)[], { bytes = 10, 
     };
     return { request, status };
   });
-  const broker = { status, cluster: async () => ({ members }), member: (member: unknown) => member };
+  const broker = {
+    status,
+    cluster: async () => ({ members }),
+    member: (member: unknown) => member,
+    reach: (member: unknown) => member,
+  };
   return { state, broker: broker as unknown as BrokerApi };
 }
 
