@@ -22,8 +22,8 @@ interface Reader {
 }
 
 export class GatewayLoad {
-  /** The latency of the slowest query so far. */
-  slowestMs = 0;
+  /** The slowest query so far. */
+  slowest = { description: 'none', latencyMs: 0 };
   readonly #writes: NumberedWrites;
   readonly #readers: Reader[];
   readonly #running: Promise<void>[] = [];
@@ -88,14 +88,16 @@ export class GatewayLoad {
   async #read(reader: Reader): Promise<void> {
     while (!this.#isStopped) {
       for (const [name, query] of QUERIES) {
+        const description = `${name} through the ${reader.name}`;
         const startMs = performance.now();
         try {
           await query(reader.url, [...this.#writes.timesMs]);
           reader.results++;
         } catch (error) {
-          this.#recordFault(`${name} through the ${reader.name}`, error);
+          this.#recordFault(description, error);
         }
-        this.slowestMs = Math.max(this.slowestMs, performance.now() - startMs);
+        const latencyMs = Math.round(performance.now() - startMs);
+        if (latencyMs > this.slowest.latencyMs) this.slowest = { description, latencyMs };
         await delay(QUERY_PAUSE_MS);
       }
     }

@@ -112,7 +112,8 @@ async function upgradeWithGateways(trial: Trial, release: BuiltRelease): Promise
   const { sent, asked } = await clients.undisturbed();
   const { unavailable, disconnected } = writes.retries;
   trial.say(`gRPC: none of ${sent} reports and ${asked} queries failed`);
-  trial.say(`gateways: none of ${queries} queries failed; the slowest took ${Math.round(load.slowestMs)} ms`);
+  const { description, latencyMs } = load.slowest;
+  trial.say(`gateways: none of ${queries} queries failed; the slowest, ${description}, took ${latencyMs} ms`);
   const retries = `${unavailable} retries after "unavailable" and ${disconnected} after a failed connection`;
   trial.say(`HTTP writes: all ${writes.timesMs.length} rounds were acknowledged, with ${retries}`);
 }
