@@ -27,6 +27,12 @@ import { SampleClient } from './sample-client.ts';
 type Library = typeof library;
 
 const REPORT = library.reportOf({ hostId: 'web', timestamp: 1, metrics: { load1: 1 } });
+/** About 16 KB. */
+const WIDE_REPORT = library.reportOf({
+  hostId: 'web',
+  timestamp: 1,
+  metrics: Object.fromEntries(Array.from({ length: 2_000 }, (_, i) => [`metric_${i}`, Math.sqrt(i)])),
+});
 const LATEST = { hostIds: [], metrics: [], after: '', limit: 1 };
 const NO_BYTES = new Uint8Array();
 
@@ -130,6 +136,19 @@ const CHECKS = {
     preferred.proxy.dropExisting('to-server');
     return (await succeeds(stream.send([REPORT]), 7_000)) ? undefined : 'it stays';
   },
+  'a busy sender replaces a dead connection as quickly': async (subject: Library) => {
+    const { preferred, stream, succeeds } = await startCluster(subject);
+    await stream.send([WIDE_REPORT]);
+    preferred.proxy.dropExisting('to-server');
+    const sending = Array.from({ length: 8 }, () => stream.send([WIDE_REPORT]));
+    return (await succeeds(Promise.all(sending), 7_000)) ? undefined : 'it stays';
+  },
+  'a sender gives a large batch its whole timeout': async (subject: Library) => {
+    const { preferred, stream, succeeds } = await startCluster(subject);
+    preferred.proxy.dropExisting('to-server');
+    await succeeds(stream.send([WIDE_REPORT, WIDE_REPORT, WIDE_REPORT]), 9_000);
+    return stream.disconnects > 0 ? 'it reconnects' : undefined;
+  },
   'a sender waits for a slow broker': async (subject: Library) => {
     const { preferred, stream, succeeds } = await startCluster(subject);
     preferred.isSlow = true;
@@ -168,6 +187,11 @@ test.for<[keyof typeof CHECKS, PlantedBug, string]>([
   [
     'a sender leaves a broker that reaches no leader',
     ['push-lane.ts', 'this.#connection?.end(unserved);', ''],
+    'it stays',
+  ],
+  [
+    'a busy sender replaces a dead connection as quickly',
+    ['push-connection.ts', 'if (oldestBytes >', 'if (oldestBytes * this.#pendingBytes.size >'],
     'it stays',
   ],
   [

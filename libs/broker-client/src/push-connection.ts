@@ -35,7 +35,10 @@ export interface PushListener {
 
 /** Includes the time to connect, if the connection is new. */
 const GET_LEADERS_TIMEOUT_MS = 5_000;
-/** On a slow link, a probe behind more data than this would time out although the connection works. */
+/**
+ * On a slow link, a larger batch would delay both its acknowledgement and the probe beyond the probe's
+ * timeout. Only the oldest batch counts, because its acknowledgement does not wait for later batches.
+ */
 const PROBED_BYTES_MAX = 32 * 1024;
 
 export class PushConnection {
@@ -46,7 +49,7 @@ export class PushConnection {
   readonly #sentSchemas = new Set<string>();
   #leadersCall: ClientUnaryCall | undefined;
   readonly #probe: SilenceProbe;
-  /** The sizes of the unacknowledged batches, by sequence. */
+  /** The sizes of the unacknowledged batches by sequence, oldest first. */
   readonly #pendingBytes = new Map<number, number>();
   #isProbing = false;
   #writable = true;
@@ -124,8 +127,8 @@ export class PushConnection {
   /** Any response will do, also the `unimplemented` of an older broker. */
   async #sendProbe(): Promise<void> {
     if (this.#isProbing) return;
-    const pendingBytes = [...this.#pendingBytes.values()].reduce((sum, bytes) => sum + bytes, 0);
-    if (pendingBytes > PROBED_BYTES_MAX) return this.#probe.reset();
+    const [oldestBytes = 0] = this.#pendingBytes.values();
+    if (oldestBytes > PROBED_BYTES_MAX) return this.#probe.reset();
     this.#isProbing = true;
     const hasResponse = await this.getLeaders().then(
       () => true,
