@@ -23,8 +23,8 @@ const FLAGS = ['--hold-down-ms', '1000'];
 const WARM_UP_MS = 3_000;
 const CALM_MS = 3_000;
 const BEFORE_JOIN_MS = 10_000;
-/** The observation period for pauses. A broker is marked down only after 15 s. */
-const WATCHED_MS = 6_000;
+/** The observation period for pauses: above a sender's 10 s, and below the 15 s that mark a broker down. */
+const WATCHED_MS = 12_000;
 /** Targets for the longest pause, in milliseconds. */
 const TARGETS = { killed: 1_000, frozen: 3_000, others: 500 };
 /** The data volume and systems for the `ingest` benchmark. */

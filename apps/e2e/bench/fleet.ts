@@ -72,15 +72,18 @@ async function laterSecondsOf(model: HostModel, { name, copies }: FleetServer): 
 async function measure({ server, load }: Contender): Promise<Usage> {
   const pids = server.pids();
   const total = (read: (pid: number) => number): number => pids.reduce((sum, pid) => sum + read(pid), 0);
-  const before = { cpuSeconds: total(cpuSecondsOf), samples: load.delivered };
+  const before = { cpuSeconds: total(cpuSecondsOf), samples: load.delivered, ms: performance.now() };
   let memoryMib = 0;
   for (let i = 0; i < seconds; i++) {
     await delay(1_000);
     memoryMib += total(anonymousMibOf) / seconds;
   }
   const samples = load.delivered - before.samples;
-  const due = (hosts * load.model.series.length * seconds * 1_000) / load.model.intervalMs;
-  if (samples < PACE_MIN * due) throw new Error(`${server.name} took ${samples} of ${due} samples in time`);
+  // On a saturated machine, the loop lasts longer than `seconds`.
+  const elapsedMs = performance.now() - before.ms;
+  const due = Math.round((hosts * load.model.series.length * elapsedMs) / load.model.intervalMs);
+  if (samples < PACE_MIN * due)
+    throw new Error(`${server.name} took ${samples} of ${due} samples in time: use fewer hosts or servers`);
   return { cpuSeconds: total(cpuSecondsOf) - before.cpuSeconds, samples, memoryMib };
 }
 
