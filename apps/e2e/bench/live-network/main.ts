@@ -18,6 +18,8 @@ import { checkDelivery, listLatencies, sampleAges, type RangeMs } from './figure
 import type { PageApi, Recording } from './page.ts';
 
 const SERVER: Machine = 'client';
+/** WebTransport requires a secure context, which a page has without TLS under a name in `localhost`. */
+const SERVER_NAME = 'gateway.localhost';
 const ROUND_TRIP_MS = 80;
 const SITES = [
   { machine: 'b1', lossPercent: 0, change: 'NAT address' },
@@ -52,12 +54,11 @@ const sentReports = new Map<string, number>();
 
 async function openViewers(machine: Machine, origin: string, script: string): Promise<Page> {
   const wrapper = join(plan.dataFolder, `chromium-${machine}`);
-  // WebTransport requires a secure context.
   const command = [
     ...lan.on(machine),
     `"${chromium}"`,
     '--no-proxy-server',
-    `--unsafely-treat-insecure-origin-as-secure=${origin}`,
+    `'--host-resolver-rules=MAP ${SERVER_NAME} ${lan.addressOf(SERVER)}'`,
   ];
   writeFileSync(wrapper, `#!/bin/sh\nexec ${command.join(' ')} "$@"\n`, { mode: 0o755 });
   const browser = await launchChromium(wrapper);
@@ -122,7 +123,7 @@ await filter.reset();
 await lan.ip(SITES[0].machine, `address add ${NAT_ADDRESS}/24 dev eth0`);
 await delayLink(lan, SERVER, ROUND_TRIP_MS / 2);
 const system = await startSystem('--listen', lan.addressOf(SERVER), '--insecure', '--quic-port', '0');
-const origin = `http://${lan.endpointOf(SERVER, Number(new URL(system.gateway.http).port))}`;
+const origin = `http://${SERVER_NAME}:${new URL(system.gateway.http).port}`;
 const { output } = await build({
   input: join(import.meta.dirname, 'page.ts'),
   platform: 'browser',
