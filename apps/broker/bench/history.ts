@@ -1,22 +1,12 @@
 /**
  * Measures the size of packed history in Redis, including summaries and hourly rollups, against
  * VictoriaMetrics with the same samples. It also measures read latency. The data is synthetic: 100 hosts with
- * 50 metrics each, every 10 s. CHUNK_DATA_DIR names a directory whose real.ndjson holds a real host's
- * reports.
+ * 50 metrics each, every 10 s.
  *
  * usage: npm run bench -- history [hours, default 24] [without VictoriaMetrics: alone]
  */
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import {
-  encodeChunk,
-  MetricSelection,
-  packValues,
-  roundToDigits,
-  schemaOf,
-  type Report,
-} from '@ringwatch/metrics';
+import { MetricSelection, packValues, roundToDigits, schemaOf, type Report } from '@ringwatch/metrics';
 import { digestOf, madeUpReports, madeUpSchema, METRICS } from '@ringwatch/metrics/fake';
 import { RedisHistory, RedisStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { chunkWindowStart, CHUNK_WINDOW_SECONDS } from '@ringwatch/redis-keyspace';
@@ -36,7 +26,7 @@ const RETENTION_MS = 15 * 86_400_000;
 const READS = 30;
 /** The memory usage of one in this many chunks is sampled. */
 const SAMPLED = 20;
-const TARGETS = { all: 1.45, chunks: 1.3, beside: 1.2, chunksBeside: 1.1, real: 1.15, hourMs: 5, dayMs: 40 };
+const TARGETS = { all: 1.45, chunks: 1.3, beside: 1.2, chunksBeside: 1.1, hourMs: 5, dayMs: 40 };
 /** The partition count of the simulated cluster. */
 const PARTITIONS = 4;
 
@@ -95,7 +85,6 @@ for (const [name, shape] of Object.entries(SHAPES).slice(0, isShort ? 1 : undefi
 const raw = new RedisStore({ url: server.url });
 await untilItAnswers(raw);
 print('raw reports', (await measure(raw, 1)).all, 'bytes/sample', 'packed', all);
-await printRealHost();
 await client.flushall();
 await untilItAnswers(packed);
 await printFleets(packed, end, isShort ? [100] : [1_000, 10_000], print);
@@ -186,24 +175,6 @@ async function printReads(): Promise<void> {
       if (beside !== undefined) print(name, median, 'ms p50', 'Prometheus', beside);
     }
   }
-}
-
-/** Prints the bytes per sample of a real host, including Redis' overhead for an expiring key. */
-async function printRealHost(): Promise<void> {
-  const folder = process.env['CHUNK_DATA_DIR'];
-  if (folder === undefined) return;
-  const lines = (await readFile(join(folder, 'real.ndjson'), 'utf8')).trimEnd().split('\n');
-  const rows = lines.map((line) => JSON.parse(line) as { t: number; m: Record<string, number> });
-  const schema = schemaOf(Object.keys(rows[0]?.m ?? {}));
-  const reports = rows.map(({ t, m }): Report => {
-    const values = packValues(schema.keys.map((key) => m[key] ?? Number.NaN));
-    const common = { hostId: 'real', intervalMs: 0, labels: undefined, late: false };
-    return { ...common, timestamp: t / 1_000, schema, values };
-  });
-  const key = 'monitor:chunks:real:0';
-  await client.set(key, encodeChunk(reports, RETENTION_MS / 1_000), 'PX', RETENTION_MS);
-  const bytes = Number(await client.memory('USAGE', key));
-  print('a real host', bytes / reports.length / schema.keys.length, 'bytes/sample', 'target', TARGETS.real);
 }
 
 async function importInto(url: string, reports: readonly Report[]): Promise<void> {
