@@ -23,6 +23,11 @@ const LANES_MAX = 64;
 /** The first suspension of an address. Each consecutive failure makes it four times as long. */
 const SUSPENSION_MS = 2_000;
 const SUSPENSION_MAX_MS = 600_000;
+/**
+ * A lane leaves a silent leader after 2.5 s, when an election has ended. The fallback lane waits longer,
+ * because no suspension limits its reconnects.
+ */
+const DIRECT_PROBE_TIMEOUT_MS = 1_500;
 
 export class DirectLanes {
   readonly #lanes = new Map<string, { readonly lane: PushLane; isVerified: boolean }>();
@@ -65,7 +70,13 @@ export class DirectLanes {
 
   async #open(address: string, clusterId: string): Promise<void> {
     const lane: PushLane = new PushLane(
-      { ...this.settings, brokers: [address], hasFallback: true, logger: silentLogger },
+      {
+        ...this.settings,
+        brokers: [address],
+        hasFallback: true,
+        probeTimeoutMs: DIRECT_PROBE_TIMEOUT_MS,
+        logger: silentLogger,
+      },
       {
         onAck: (ack) => this.#onAck(address, lane, ack),
         onLost: (fault) => this.#drop(address, lane, fault),

@@ -13,12 +13,14 @@ import {
   GetLatestReply,
   IngestServiceService,
   MonitorServiceService,
+  RoutingServiceService,
   type Batch,
   type BatchAck,
+  type GetLeadersReply,
 } from '@ringwatch/contracts';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
 import { orderBrokers } from './channel.ts';
 import * as library from './index.ts';
@@ -38,20 +40,27 @@ const NO_BYTES = new Uint8Array();
 
 async function startBroker() {
   const server = new Server();
-  const behaviour = { refusal: '', isSlow: false };
+  const behaviour = { refusal: '', acksLeft: Infinity, leader: '' };
   server.addService(IngestServiceService, {
     push: (call: ServerDuplexStream<Batch, BatchAck>) =>
       call.on('data', ({ sequence }: Batch) => {
-        const { refusal: reason, isSlow } = behaviour;
+        if (behaviour.acksLeft === 0) return;
+        behaviour.acksLeft--;
+        const { refusal: reason } = behaviour;
         const faults =
           reason === '' ? [] : [{ index: 0, code: 'unavailable', reason, detail: reason, retryAfterMs: 0 }];
-        if (!isSlow)
-          call.write({ sequence, accepted: 1 - faults.length, duplicates: 0, late: 0, faults, applied: [] });
+        call.write({ sequence, accepted: 1 - faults.length, duplicates: 0, late: 0, faults, applied: [] });
       }),
     pushSamples: (_: unknown, done: sendUnaryData<never>) => {
       const metadata = new Metadata();
       metadata.set('ringwatch-reason', behaviour.refusal);
       done({ code: status.UNAVAILABLE, metadata });
+    },
+  });
+  server.addService(RoutingServiceService, {
+    getLeaders: (_: unknown, done: sendUnaryData<GetLeadersReply>) => {
+      if (behaviour.leader === '') done({ code: status.UNIMPLEMENTED });
+      else done(null, { clusterId: 'test', addresses: [behaviour.leader], leaders: [1] });
     },
   });
   server.addService(MonitorServiceService, {
@@ -77,12 +86,16 @@ async function startBroker() {
   return Object.assign(behaviour, { proxy });
 }
 
-async function startCluster({ IngestStream, BrokerQueries }: Library) {
+/** With `isDirect`, the stream has moved from its preferred broker to the leader. */
+async function startCluster({ IngestStream, BrokerQueries }: Library, { isDirect = false } = {}) {
   const all = await Promise.all([startBroker(), startBroker(), startBroker()]);
   const clock = new FakeClock();
   // grpc-js compares deadlines with the real time.
   clock.nowMs = Date.now;
   const brokers = all.map(({ proxy }) => proxy.address);
+  const preferred = all[brokers.indexOf(orderBrokers(brokers, 'web')[0]!)]!;
+  const leader = all.find((broker) => broker !== preferred)!;
+  if (isDirect) for (const broker of all) broker.leader = leader.proxy.address;
   const options = { brokers, key: 'web', clock, random: new SeededRandom(1) };
   const stream = new IngestStream(options);
   const queries = new BrokerQueries(options);
@@ -90,6 +103,11 @@ async function startCluster({ IngestStream, BrokerQueries }: Library) {
     stream.close();
     queries.close();
   });
+  if (isDirect)
+    await vi.waitFor(async () => {
+      await stream.send([REPORT]);
+      expect(stream.state).toMatchObject({ broker: leader.proxy.address });
+    });
   await stream.send([REPORT]);
   /** Advances the clock by at most `limitMs`, and returns whether `work` has succeeded. */
   const succeeds = async (work: Promise<unknown>, limitMs: number) => {
@@ -104,8 +122,7 @@ async function startCluster({ IngestStream, BrokerQueries }: Library) {
     }
     return outcomes[0] ?? false;
   };
-  const preferred = all[brokers.indexOf(orderBrokers(brokers, 'web')[0]!)]!;
-  return { all, preferred, options, stream, queries, succeeds };
+  return { all, preferred, leader, options, stream, queries, succeeds };
 }
 
 /** Each check returns its violation. */
@@ -143,6 +160,37 @@ const CHECKS = {
     const sending = Array.from({ length: 8 }, () => stream.send([WIDE_REPORT]));
     return (await succeeds(Promise.all(sending), 7_000)) ? undefined : 'it stays';
   },
+  'a sender replaces a connection that dies between two acknowledgements': async (subject: Library) => {
+    const { preferred, stream, succeeds } = await startCluster(subject);
+    preferred.acksLeft = 1;
+    const first = stream.send([REPORT]);
+    const second = stream.send([REPORT]);
+    await first;
+    preferred.proxy.dropExisting('to-server');
+    return (await succeeds(second, 7_000)) ? undefined : 'it stays';
+  },
+  'a sender leaves a silent leader soon after the time of an election': async (subject: Library) => {
+    const { leader, stream, succeeds } = await startCluster(subject, { isDirect: true });
+    leader.proxy.dropExisting('to-server');
+    const sending = stream.send([REPORT]);
+    await succeeds(sending, 2_200);
+    if (stream.disconnects > 0) return 'it leaves during an election';
+    await succeeds(sending, 600);
+    if (stream.disconnects === 0) return 'it stays';
+    return (await succeeds(sending, 5_000)) ? undefined : 'the report is lost';
+  },
+  'a sender outlasts a pause of 3.5 s of a configured broker': async (subject: Library) => {
+    const { preferred, stream, succeeds } = await startCluster(subject);
+    preferred.proxy.dropExisting('to-server');
+    await succeeds(stream.send([REPORT]), 3_500);
+    return stream.disconnects > 0 ? 'it reconnects' : undefined;
+  },
+  'a sender waits for a slow leader': async (subject: Library) => {
+    const { leader, stream, succeeds } = await startCluster(subject, { isDirect: true });
+    leader.acksLeft = 0;
+    await succeeds(stream.send([REPORT]), 9_000);
+    return stream.disconnects > 0 ? 'it reconnects' : undefined;
+  },
   'a sender gives a large batch its whole timeout': async (subject: Library) => {
     const { preferred, stream, succeeds } = await startCluster(subject);
     preferred.proxy.dropExisting('to-server');
@@ -151,7 +199,7 @@ const CHECKS = {
   },
   'a sender waits for a slow broker': async (subject: Library) => {
     const { preferred, stream, succeeds } = await startCluster(subject);
-    preferred.isSlow = true;
+    preferred.acksLeft = 0;
     await succeeds(stream.send([REPORT]), 9_000);
     return stream.disconnects > 0 ? 'it reconnects' : undefined;
   },
@@ -192,6 +240,16 @@ test.for<[keyof typeof CHECKS, PlantedBug, string]>([
   [
     'a busy sender replaces a dead connection as quickly',
     ['push-connection.ts', 'if (oldestBytes >', 'if (oldestBytes * this.#pendingBytes.size >'],
+    'it stays',
+  ],
+  [
+    'a sender replaces a connection that dies between two acknowledgements',
+    ['push-connection.ts', 'this.#pendingBytes.size > 0', 'false'],
+    'it stays',
+  ],
+  [
+    'a sender leaves a silent leader soon after the time of an election',
+    ['direct-lanes.ts', 'probeTimeoutMs: DIRECT_PROBE_TIMEOUT_MS,', ''],
     'it stays',
   ],
   [

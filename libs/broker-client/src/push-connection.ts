@@ -25,6 +25,13 @@ import { CHANNEL_OPTIONS } from './channel.ts';
 import { faultOfGrpc, isTransportError } from './grpc-fault.ts';
 import { PROBE_TIMEOUT_MS, SilenceProbe } from './silence-probe.ts';
 
+export interface PushSettings {
+  readonly credentials: ChannelCredentials;
+  readonly clock: Clock;
+  /** Default: {@link PROBE_TIMEOUT_MS}. */
+  readonly probeTimeoutMs?: number;
+}
+
 export interface PushListener {
   onAck(ack: BatchAck): void;
   /** The transport accepts writes again. */
@@ -55,20 +62,24 @@ export class PushConnection {
   #writable = true;
   #ended = false;
 
-  constructor(broker: string, credentials: ChannelCredentials, clock: Clock, listener: PushListener) {
+  constructor(broker: string, settings: PushSettings, listener: PushListener) {
+    const { credentials, clock, probeTimeoutMs = PROBE_TIMEOUT_MS } = settings;
     this.#probe = new SilenceProbe(
       clock,
       () => void this.#sendProbe(),
-      () => this.end(silentFault(broker)),
+      () => this.end(silentFault(broker, probeTimeoutMs)),
+      probeTimeoutMs,
     );
     this.broker = broker;
     this.#listener = listener;
     this.#client = new IngestServiceClient(broker, credentials, CHANNEL_OPTIONS);
     this.#call = this.#client.push();
     this.#call.on('data', (ack: BatchAck) => {
+      if (this.#ended) return;
       this.#pendingBytes.delete(ack.sequence);
       this.#probe.recordResponse();
-      if (!this.#ended) listener.onAck(ack);
+      if (this.#pendingBytes.size > 0) this.#probe.recordRequest();
+      listener.onAck(ack);
     });
     this.#call.on('drain', () => {
       this.#writable = true;
@@ -139,7 +150,7 @@ export class PushConnection {
   }
 }
 
-function silentFault(broker: string): Fault {
-  const detail = `broker ${broker} has not responded to a probe for ${PROBE_TIMEOUT_MS} ms`;
+function silentFault(broker: string, timeoutMs: number): Fault {
+  const detail = `broker ${broker} has not responded to a probe for ${timeoutMs} ms`;
   return new Fault('unavailable', detail, { reason: 'broker_silent' });
 }

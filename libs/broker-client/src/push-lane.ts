@@ -8,22 +8,19 @@
  *    batch is rejected. Otherwise it would block all later batches.
  * 4. Reconnection uses backoff with full jitter, and obeys the broker's retry hint.
  */
-import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { BatchAck, GetLeadersReply } from '@ringwatch/contracts';
-import { assert, Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
+import { assert, Fault, type Logger, type Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { brokersIn, orderBrokers, retryDelayMs, type BrokerList } from './channel.ts';
 import { ConnectionLog } from './connection-log.ts';
 import { acknowledge, LEADERLESS, newBatch, type BatchResult, type BatchState } from './ingest-batch.ts';
 import { findUnserved, LeavePolicy } from './leave-policy.ts';
-import { PushConnection } from './push-connection.ts';
+import { PushConnection, type PushSettings } from './push-connection.ts';
 
-export interface LaneSettings {
+export interface LaneSettings extends PushSettings {
   readonly brokers: BrokerList;
-  readonly credentials: ChannelCredentials;
   readonly key: string;
   readonly ackTimeoutMs: number;
-  readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
   /** Whether another lane takes over when this one leaves its brokers. Default: false. */
@@ -190,8 +187,7 @@ export class PushLane {
   #connect(): void {
     const broker = this.#nextBroker;
     this.#state = { kind: 'connecting', broker };
-    const { credentials, clock } = this.#options;
-    const connection: PushConnection = new PushConnection(broker, credentials, clock, {
+    const connection: PushConnection = new PushConnection(broker, this.#options, {
       onAck: (ack) => this.#onAck(ack),
       onWritable: () => this.#pump(),
       onEnd: (fault) => this.#onEnd(connection, fault),

@@ -25,9 +25,9 @@ export class SilenceProbe {
   #latencyMs: number | undefined;
 
   /** @param sendProbe sends the request. Its response must call {@link reset}. */
-  constructor(clock: Clock, sendProbe: () => void, onDead: () => void) {
+  constructor(clock: Clock, sendProbe: () => void, onDead: () => void, timeoutMs = PROBE_TIMEOUT_MS) {
     this.#clock = clock;
-    this.#timeout = new StallDetector(clock, PROBE_TIMEOUT_MS, onDead);
+    this.#timeout = new StallDetector(clock, timeoutMs, onDead);
     this.#silence = new StallDetector(clock, PROBE_AFTER_MS, () => {
       if (this.#silentMs < LATENCY_FACTOR * (this.#latencyMs ?? 0)) return this.#silence.expect();
       this.#timeout.expect();
