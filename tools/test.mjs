@@ -7,6 +7,7 @@
 // 4. Nothing is rerun: a crashed worker fails the run.
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
 import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
 import { findProgram } from './services/find-program.mjs';
@@ -60,12 +61,13 @@ function refuse(message) {
 }
 
 /** Runs a command and resolves to its exit code or signal. */
-function run({ command: [command, ...args], env: variables, cwd }) {
+function run({ command: [command, ...args], env: variables, cwd, yields }) {
   const line = [command, ...args].join(' ');
   console.log(`\n> ${line.length > LINE_CHARS_MAX ? `${line.slice(0, LINE_CHARS_MAX)} …` : line}`);
   return new Promise((resolve) => {
     const env = { ...process.env, ...variables };
     const child = spawn(command, args, { cwd, env, stdio: ['ignore', 'inherit', 'inherit'] });
+    if (yields && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
     child.on('error', () => resolve(127));
     child.on('close', (code, signal) => resolve(code ?? signal));
   });

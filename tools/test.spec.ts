@@ -74,6 +74,19 @@ test('a suite that ends without a report fails the run, even after a run that pa
   expect(lines.at(-1)).toBe('1 passed, 1 failed');
 });
 
+test('the static checks run beside the specs with the lowest priority, and can fail the run', () => {
+  addSpec('a', PASSES);
+  const lint = `
+    import { existsSync } from 'node:fs';
+    import { getPriority } from 'node:os';
+    setInterval(() => existsSync('test-results/contract.node.json') && process.exit(getPriority()), 1_000);
+    setTimeout(() => process.exit(1), 100_000);`;
+  writeFileSync(join(workspace, 'tools/lint.mjs'), lint);
+  const { status, lines } = runTests('static contracts');
+  expect(status).toBe(1);
+  expect(lines).toContain('FAILED static: node tools/lint.mjs exited with 19');
+});
+
 describe('--resume', () => {
   const FS = "import { appendFileSync, existsSync, readFileSync, readdirSync } from 'node:fs';";
 

@@ -1,7 +1,7 @@
 // The phases of `npm test`. A phase has a `name` and `steps`, and is skipped if its `program` is unavailable.
 // A step has a `command`, and may add variables in `env`. A Vitest step also has a `suite`, the `folders` of
 // its specs, and the path of its `report`. A step that `hasParts` records its own progress for `--resume`. A
-// step runs in its `cwd`, or else in the workspace.
+// step runs in its `cwd`, or else in the workspace. A step that `yields` has the lowest CPU priority.
 import { availableParallelism } from 'node:os';
 import { GO_TOOL_ENV } from '../go-tools.mjs';
 import { CATALOG } from '../services/catalog.mjs';
@@ -60,12 +60,14 @@ export function planStages({ nxScope, folders, e2eFolders, subjects, shard }, is
     trialPhase('reference', subjects),
     trialPhase('chaos', subjects),
   ];
-  const staticSteps = [{ command: ['nx', 'run', 'tools:lint-all'] }, ...typeCheckSteps(folders)];
+  const staticSteps = [{ command: ['node', 'tools/lint.mjs'] }, ...typeCheckSteps(folders)];
+  // The static checks have no timeouts, so they can use the CPU time in which the specs wait.
+  const staticLane = [{ name: 'static', steps: staticSteps.map((step) => ({ ...step, yields: !isFull })) }];
   return [
-    // Simulations run on virtual time, so the static checks cannot disturb them.
-    [[{ name: 'static', steps: staticSteps }], [simulation]],
+    // The full suite takes hours, so it reports static errors first.
+    [isFull ? staticLane : []],
     // Both phases of the second lane use the same keys of the shared Redis.
-    [[unit], [contracts, oldestNodePhase(folders, isFull)]],
+    [[unit, simulation], [contracts, oldestNodePhase(folders, isFull)], isFull ? [] : staticLane],
     [[{ name: 'e2e', steps: e2eSteps(e2eFolders, shard) }]],
     [isFull ? fullOnly : []],
   ];
