@@ -16,6 +16,8 @@ const flag = { family: 'feature-flags', key: 'grpc' };
 const valueJson = '{"enabled":true}';
 const ABSENT = { note: 'absent' };
 const INVALID = { note: 'invalid' };
+/** A broker is ready before the control group has a leader and stores its name. Version 7 has no names. */
+const FORMED = /^(?!.*"isForming").*("name":"broker"|"version":7)/;
 
 function monitor(name: string, request: object, options?: CallOptions): Call {
   return grpcCall('broker', `MonitorService/${name}`, request, options);
@@ -52,7 +54,7 @@ export const GRPC_CALLS: readonly Call[] = [
   monitor('Query', { kind: 'query', expression: '1', endMs: 1_000 }),
   monitor('Query', { kind: 'query', expression: 'sum(', endMs: 1_000 }, INVALID),
   monitor('BatchQuery', { queries: [{ metrics: { hostId: 'absent', range } }] }),
-  monitor('GetCluster', {}, TYPES),
+  monitor('GetCluster', {}, { ...TYPES, until: FORMED }),
   config('GetDocument', flag, ABSENT),
   config('PutDocument', { ...flag, valueJson }),
   config('PutDocument', { ...flag, valueJson: '{}' }, INVALID),
