@@ -10,14 +10,20 @@
  *    positions stay unmapped; the bundle preserves function names.
  */
 import { readFileSync } from 'node:fs';
-import { SourceMap, type SourceMapPayload } from 'node:module';
+import type { SourceMapPayload } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import type { Clock } from '@ringwatch/kernel';
 import { LRUCache } from 'lru-cache';
+import { findOrigins, type Position } from './source-mappings.ts';
 
 const MAPS_EVERY_MS = 10_000;
 const POSITIONS_MAX = 2_000;
 const POSITION = /(file:\/\/[^\s()]+\.js):(\d+):(\d+)/g;
+
+interface Frame extends Position {
+  /** The position as the stack trace has it. */
+  readonly text: string;
+}
 
 export class SourceStacks {
   /** Source positions by bundle position. */
@@ -39,29 +45,32 @@ export class SourceStacks {
 
   #resolvePositions(stack: string): void {
     if (this.#clock.monotonicMs() < this.#nextReadMs) return;
-    const maps = new Map<string, SourceMap | undefined>();
-    for (const [position, url, line, column] of stack.matchAll(POSITION)) {
-      if (this.#positions.get(position) !== undefined) continue;
-      const file = url as string;
-      if (!maps.has(file)) maps.set(file, mapOf(file));
-      this.#positions.set(position, sourceOf(maps.get(file), Number(line), Number(column)) ?? position);
+    const framesByUrl = new Map<string, Frame[]>();
+    for (const [text, url = '', line, column] of stack.matchAll(POSITION)) {
+      if (this.#positions.get(text) !== undefined) continue;
+      const frames = framesByUrl.get(url) ?? [];
+      frames.push({ text, line: Number(line) - 1, column: Number(column) - 1 });
+      framesByUrl.set(url, frames);
+    }
+    for (const [url, frames] of framesByUrl) {
+      const sourcePositions = findSourcePositions(url, frames);
+      for (const frame of frames) this.#positions.set(frame.text, sourcePositions.get(frame) ?? frame.text);
     }
     this.#nextReadMs = this.#clock.monotonicMs() + MAPS_EVERY_MS;
   }
 }
 
-/** Loads the file's source map, or returns undefined if it is missing or invalid. */
-function mapOf(url: string): SourceMap | undefined {
+/** Returns no position if the file's source map is missing or invalid. */
+function findSourcePositions(url: string, positions: readonly Position[]): Map<Position, string> {
+  const found = new Map<Position, string>();
   try {
-    return new SourceMap(JSON.parse(readFileSync(`${fileURLToPath(url)}.map`, 'utf8')) as SourceMapPayload);
+    const map = JSON.parse(readFileSync(`${fileURLToPath(url)}.map`, 'utf8')) as SourceMapPayload;
+    for (const [position, { source, line, column }] of findOrigins(map.mappings, positions)) {
+      const path = map.sources[source]?.replace(/^(\.\.?\/)+/, '');
+      if (path !== undefined) found.set(position, `${path}:${line + 1}:${column + 1}`);
+    }
   } catch {
-    return undefined; // The file is not a bundle, or was shipped without its map.
+    // The file is not a bundle, or was shipped without its map.
   }
-}
-
-function sourceOf(map: SourceMap | undefined, line: number, column: number): string | undefined {
-  const entry = map?.findEntry(line - 1, column - 1);
-  if (entry === undefined || !('originalSource' in entry)) return undefined;
-  const { originalSource, originalLine, originalColumn } = entry;
-  return `${originalSource.replace(/^(\.\.?\/)+/, '')}:${originalLine + 1}:${originalColumn + 1}`;
+  return found;
 }
