@@ -1,7 +1,8 @@
 /**
  * `nx run e2e:deploy-guide`: runs the files and commands of docs/operations/deploy.md, unchanged, on the
  * machines that ../machines.sh builds from namespaces, and then the checks of this folder's scripts. It needs
- * root, and the packages in dist/packages. The guide lists what is substituted.
+ * root, and the packages in dist/packages. The guide lists what is substituted. `--changes` runs changes.sh
+ * on the guide's files instead.
  */
 import { ok } from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -38,7 +39,8 @@ function writeGuideFiles(guide: string, workstation: string): void {
     writeFileSync(join(workstation, code.slice('# '.length, code.indexOf('\n'))), code);
 }
 
-const { values } = parseArgs({ options: { 'skip-failures': { type: 'boolean', default: false } } });
+const flag = { type: 'boolean', default: false } as const;
+const { values } = parseArgs({ options: { 'skip-failures': flag, changes: flag } });
 const hasFailures = !values['skip-failures'];
 if (process.getuid?.() !== 0) throw new Error('cannot create namespaces: run the trial as root');
 // This also puts the programs on the PATH.
@@ -68,11 +70,13 @@ try {
   const before = ['functions', 'prepare'].map(include);
   const after = ['installation', ...(hasFailures ? ['failures'] : []), 'checks'].map(include);
   const options = ['set -euo pipefail', 'shopt -s inherit_errexit'];
-  writeFileSync(join(folder, 'trial.sh'), [...options, ...before, ...commands, ...after, ''].join('\n'));
+  const steps = values.changes ? [include('changes')] : [...commands, ...after];
+  writeFileSync(join(folder, 'trial.sh'), [...options, ...before, ...steps, ''].join('\n'));
   const secondsMax = INSTALLATION_SECONDS_MAX + (hasFailures ? FAILURES_SECONDS_MAX : 0);
   const args = [join(import.meta.dirname, '..', 'machines.sh'), folder, process.execPath, String(secondsMax)];
   execFileSync('bash', args, { cwd: folder, env, stdio: 'inherit' });
-  console.log(`the guide works as printed, in ${commands.length} commands`);
+  if (values.changes) console.log('the changes kept the history and the configuration');
+  else console.log(`the guide works as printed, in ${commands.length} commands`);
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
