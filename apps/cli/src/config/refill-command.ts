@@ -56,7 +56,7 @@ export async function refill(api: ConfigApi, flags: RefillFlags): Promise<Outcom
 function listUnrecoverable(sources: readonly SavedSource[]): string[] {
   const hasAccess = sources.some(({ documents }) => documents.some(({ family }) => family === 'access'));
   return [
-    'dashboards: restore them with "ringwatch config apply" from an export, or from a backup',
+    'dashboards: restore them with "ringwatch dashboards import" from an export, or from an earlier backup',
     'the earlier versions of documents, and their authors',
     'the read mode, which is now "dual" unless it was set again',
     ...(hasAccess ? [] : ['access rules, if the configuration had any']),
