@@ -62,10 +62,11 @@ const CASES: Case[] = [
   { release: SINGLE_BROKER_RELEASE, store: 'embedded', stop: 'killed', brokers: 1 },
 ];
 
-/** `npm test` opens the previous release's data and two older formats, on both stores in turn. */
+/** `npm test` opens the previous release's data and three older formats, on both stores in turn. */
 function isQuick({ release, store, stop, brokers }: Case): boolean {
   if (release === SINGLE_BROKER_RELEASE) return brokers === 1;
-  return stop === 'killed' && release === (store === 'embedded' ? '0.3.0' : '0.2.0');
+  const releases = store === 'embedded' ? ['0.3.0'] : [LAST_RELEASE, '0.2.0'];
+  return stop === 'killed' && releases.includes(release);
 }
 
 afterEach(stopLaunchers);
