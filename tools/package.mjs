@@ -8,6 +8,7 @@
 import { execFileSync } from 'node:child_process';
 import {
   copyFileSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -20,6 +21,7 @@ import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { addCommonJsBuild } from './commonjs-build.ts';
 import { APPS } from './launch/bundles.mjs';
+import { stripInternalMembers } from './services/internal-members.mjs';
 import { listLibraries } from './services/projects.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -38,13 +40,15 @@ const apps = APPS.filter((app) => app !== 'single').map((app) =>
 
 mkdirSync(destination, { recursive: true });
 const tarballs = new Map();
-for (const { name, filename, size } of pack([...apps, ...libraries], destination)) {
-  tarballs.set(name, filename);
-  console.log(`${(size / 1e6).toFixed(1).padStart(5)} MB  ${relative('.', join(destination, filename))}`);
-}
 const staging = mkdtempSync(join(tmpdir(), 'ringwatch-package-'));
 try {
-  pack(await Promise.all([...manifests.keys()].map(stageLibrary)), staging);
+  const unpacked = pack(libraries, staging).map(unpackLibrary);
+  for (const { name, filename, size } of pack([...apps, ...unpacked], destination)) {
+    tarballs.set(name, filename);
+    console.log(`${(size / 1e6).toFixed(1).padStart(5)} MB  ${relative('.', join(destination, filename))}`);
+  }
+  await Promise.all(unpacked.map(stageLibrary));
+  pack(unpacked, staging);
   for (const library of manifests.keys()) writeLibraryFolder(library);
 } finally {
   rmSync(staging, { recursive: true });
@@ -61,20 +65,21 @@ function pack(folders, target) {
   return Object.values(JSON.parse(output));
 }
 
-/**
- * Unpacks a library, adds its CommonJS build, and returns its folder. Its ringwatch dependencies become
- * optional peers, because npm prefetches a regular dependency even if the same command installs its tarball.
- */
-async function stageLibrary(library) {
-  const folder = join(staging, basename(library));
+/** Unpacks a library, strips the internal members from its declarations, and returns its folder. */
+function unpackLibrary({ name, filename }) {
+  const folder = join(staging, basename(name));
   mkdirSync(folder);
-  execFileSync('tar', [
-    '-xzf',
-    join(destination, tarballs.get(library)),
-    '-C',
-    folder,
-    '--strip-components=1',
-  ]);
+  execFileSync('tar', ['-xzf', join(staging, filename), '-C', folder, '--strip-components=1']);
+  for (const file of globSync(join(folder, 'dist/**/*.d.ts')))
+    writeFileSync(file, stripInternalMembers(readFileSync(file, 'utf8')));
+  return folder;
+}
+
+/**
+ * Adds the CommonJS build to an unpacked library. Its ringwatch dependencies become optional peers, because
+ * npm prefetches a regular dependency even if the same command installs its tarball.
+ */
+async function stageLibrary(folder) {
   const manifest = readManifest(folder);
   for (const [name, version] of Object.entries(manifest.dependencies ?? {})) {
     if (!manifests.has(name)) continue;
@@ -82,9 +87,8 @@ async function stageLibrary(library) {
     manifest.peerDependencies = { ...manifest.peerDependencies, [name]: version };
     manifest.peerDependenciesMeta = { ...manifest.peerDependenciesMeta, [name]: { optional: true } };
   }
-  if (commonJsLibraries.has(library)) Object.assign(manifest, await addCommonJsBuild(folder, manifest));
+  if (commonJsLibraries.has(manifest.name)) Object.assign(manifest, await addCommonJsBuild(folder, manifest));
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-  return folder;
 }
 
 function writeLibraryFolder(library) {

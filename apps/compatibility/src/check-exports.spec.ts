@@ -56,6 +56,7 @@ const CASES: readonly (readonly [string, string, string, ...string[]])[] = [
     'export declare class Client',
     'export { Link as Client }; type Client<T> = Link<T>; export declare class Link',
   ],
+  ['a released method with the internal tag', '  send(', '/** @internal */ send(', 'Client.send'],
   ['a deleted export', PARSE, '', 'parse'],
   ['a rename without an alias', 'function parse', 'function read', 'parse'],
   [

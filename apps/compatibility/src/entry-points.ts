@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
+import { stripInternalMembers } from '../../../tools/services/internal-members.mjs';
 import { listLibraries } from '../../../tools/services/projects.mjs';
 
 /** The last release that recorded the internal libraries. Its reports are their whole promise. */
@@ -49,7 +50,10 @@ function isFrozenLibrary({ version = '', nx }: Manifest): boolean {
   return !isPublic && version.localeCompare(FROZEN_RELEASE, 'en', { numeric: true }) > 0;
 }
 
-/** Loads the entry points. `overlay` adds or replaces files, by absolute path, without writing to disk. */
+/**
+ * Loads the entry points as they are published: without internal class members. `overlay` adds or replaces
+ * files, by absolute path, without writing to disk.
+ */
 export function loadProgram(
   checkout: string,
   condition: Condition,
@@ -78,8 +82,10 @@ export function loadProgram(
       const parsing = typeof version === 'object' ? version : { languageVersion: version };
       // No check reads the comments of third-party declarations.
       const { ParseAll, ParseNone } = ts.JSDocParsingMode;
-      const jsDocParsingMode = path.includes('/node_modules/') ? ParseNone : ParseAll;
-      return ts.createSourceFile(path, text, { ...parsing, jsDocParsingMode }, true);
+      const isThirdParty = path.includes('/node_modules/');
+      const jsDocParsingMode = isThirdParty ? ParseNone : ParseAll;
+      const published = isThirdParty ? text : stripInternalMembers(text);
+      return ts.createSourceFile(path, published, { ...parsing, jsDocParsingMode }, true);
     },
   };
   return ts.createProgram([...entryPoints.map(({ file }) => file), ...overlay.keys()], options, host);

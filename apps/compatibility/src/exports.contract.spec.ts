@@ -27,7 +27,7 @@ beforeAll(() => {
 }, COMPILE_TIMEOUT_MS);
 
 test('the frozen surface has no additions', () => {
-  expect(additions, 'export a function or another class from an /internal subpath instead').toEqual([]);
+  expect(additions, 'tag a member as @internal, or move an export to an /internal subpath').toEqual([]);
 });
 
 describe.each(releases)('release $name', (release) => {

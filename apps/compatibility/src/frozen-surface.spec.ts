@@ -21,7 +21,8 @@ const CASES: readonly (readonly [string, string, string, ...string[]])[] = [
   ['internal', 'export', 'export declare function open(): void;', 'open'],
   ['internal', 'export', 'export type Id = string;', 'Id'],
   ['internal', 'member', 'flush(): void;', 'Store.prototype.flush'],
-  ['internal', 'member', '/** @internal */ get size(): number;', 'Store.prototype.size'],
+  ['internal', 'member', '/** @internal */ get size(): number;'],
+  ['internal', 'member', '/** No compatibility promise. */ flush(): void;', 'Store.prototype.flush'],
   ['internal', 'member', 'protected size: number;', 'Store.prototype.size'],
   ['internal', 'member', 'static close(): void;', 'Store.close'],
   ['internal', 'inherited', 'flush(): void;', 'Store.prototype.flush'],
@@ -30,7 +31,8 @@ const CASES: readonly (readonly [string, string, string, ...string[]])[] = [
   ['internal', 'field', 'readonly retries?: number;'],
   ['public', 'export', 'export declare function open(): void;'],
   ['public', 'member', 'flush(): void;'],
-  ['public', 'member', '/** @internal */ flush(): void;', 'Store.prototype.flush'],
+  ['public', 'member', '/** @internal */ flush(): void;'],
+  ['public', 'export', '/** @internal */ export declare function open(): void;', 'open'],
   ['public', 'member', '/** It carries no compatibility promise. */ flush(): void;', 'Store.prototype.flush'],
 ];
 

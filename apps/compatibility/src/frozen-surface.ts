@@ -1,6 +1,6 @@
 /**
- * Finds additions to the frozen surface. An internal library gains no entry point, export or class member
- * outside `/internal`. A class of a public library gains no member that is documented as internal.
+ * Finds additions to the frozen surface. An internal library publishes no new entry point, export or class
+ * member outside `/internal`. A public library publishes no new item that is documented as internal.
  */
 import { join } from 'node:path';
 import ts from 'typescript';

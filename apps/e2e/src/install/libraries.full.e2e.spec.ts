@@ -3,7 +3,7 @@
 // @module-tag consul
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -121,6 +121,13 @@ afterAll(() => void registry.close());
 test('this spec covers the libraries that the README lists', () => {
   const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
   expect(readme.match(/(?<=^\| \[`@ringwatch\/)[\w-]+/gm)).toEqual(LIBRARIES);
+});
+
+test.each(['', 'partition'])('the declarations in the folder "%s" lack internal members', async (folder) => {
+  const [tarball = ''] = globSync(join(packages, folder, 'ringwatch-partition-*.tgz'));
+  const { stdout } = await execute('tar', ['-xzOf', tarball, 'package/dist/partition-state.d.ts']);
+  expect(stdout).toContain('appliedIndex');
+  expect(stdout).not.toContain('storeSwitch');
 });
 
 test('the test registry receives the request for a missing ringwatch dependency', async () => {

@@ -1,0 +1,1 @@
+export function stripInternalMembers(text: string): string;
