@@ -12,7 +12,7 @@ import {
   type MovedStore,
   type MoveHostOptions,
 } from '@ringwatch/metrics-store';
-import { checkDestination, MoveDestination, SourceDeletions } from '@ringwatch/metrics-store/internal';
+import { checkDestination, SourceDeletions } from '@ringwatch/metrics-store/internal';
 import { EXIT, Failure, plural, type BrokerApi, type HostStorage } from '@ringwatch/operator-client';
 import { checkOwnClock } from './broker-clocks.ts';
 import { printWarnings } from './confirm.ts';
@@ -136,7 +136,7 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
 /** @param share the fraction of the source's hosts that may move. */
 async function warnOfDestination(from: RedisStore, to: RedisStore, share: number): Promise<void> {
   const sourceBytes = (await from.readServers()).reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0);
-  const findings = checkDestination(await new MoveDestination(to).readPrimaries(), share * sourceBytes);
+  const findings = checkDestination(await to.destination.readPrimaries(), share * sourceBytes);
   printWarnings(findings.map(({ detail }) => `the destination: ${detail}`));
 }
 

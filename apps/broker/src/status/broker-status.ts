@@ -10,7 +10,7 @@ import {
 } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
-import { estimateRetention, partsOf, type EffectiveRetention } from '@ringwatch/metrics-store/internal';
+import { estimateRetention, type EffectiveRetention } from '@ringwatch/metrics-store/internal';
 import { MAIN_CLUSTER, packedTierOf, statusOf } from '@ringwatch/partition';
 import type { PartitionReplica } from '@ringwatch/replica/internal';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
@@ -191,7 +191,7 @@ export class BrokerStatus {
   get #retention(): EffectiveRetention {
     const retentionMs = this.settings.current.historyRetentionMs;
     const { store } = this.stores;
-    if (store instanceof EmbeddedStore) return estimateRetention(partsOf(store), retentionMs);
+    if (store instanceof EmbeddedStore) return estimateRetention(store.parts, retentionMs);
     return { effectiveMs: retentionMs, isEvicting: false };
   }
 

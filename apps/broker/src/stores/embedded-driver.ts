@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { Semaphore } from '@ringwatch/kernel';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
-import { adoptMarks, EmbeddedLifetimes, tablesOf, WRITES_MAX } from '@ringwatch/metrics-store/internal';
+import { adoptMarks, EmbeddedLifetimes, WRITES_MAX } from '@ringwatch/metrics-store/internal';
 import { SealedStore } from '@ringwatch/sealing';
 import type { StoreDriver } from './store-driver.ts';
 
@@ -33,7 +33,7 @@ export function embeddedDriver(folder: string): StoreDriver {
         store,
         sealed,
         targetOf: (scope) => sealed.targetOf(slots, scope),
-        lifetimesOf: () => new EmbeddedLifetimes(tablesOf(store)),
+        lifetimesOf: () => new EmbeddedLifetimes(store.parts.tables),
         close: async () => {
           await sealed.stop();
           await store.close();

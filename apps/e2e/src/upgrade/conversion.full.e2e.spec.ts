@@ -3,7 +3,6 @@ import { cpSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { CLUSTER_VERSION } from '@ringwatch/cluster';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
-import { tablesOf } from '@ringwatch/metrics-store/internal';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { BrokerReader } from '../ageing/broker-reader.ts';
 import { checkHours, checkReports, checkSamples } from '../ageing/fleet-checks.ts';
@@ -123,7 +122,7 @@ async function hasWindows({ dataDir, folder }: Upgraded) {
   const copy = join(folder, 'copy');
   cpSync(join(dataDir, 'store'), copy, { recursive: true });
   const store = await EmbeddedStore.open({ folder: copy });
-  const { oldestWindow } = tablesOf(store);
+  const { oldestWindow } = store.parts.tables;
   await store.close();
   return oldestWindow < HISTORY_START + 2 * 3_600;
 }

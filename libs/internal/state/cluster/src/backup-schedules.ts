@@ -9,21 +9,20 @@ export interface BackupSchedule {
   readonly everyMs: number;
   /** The end of the last complete backup, or else the start of the first attempt. Unix milliseconds. */
   readonly sinceMs: number;
+  /** Whether `sinceMs` is the end of a backup. Snapshots omit it, so it is then unknown until a backup. */
+  readonly hasCompleted?: boolean | undefined;
 }
 
-export interface BackupScheduleChange extends Omit<BackupSchedule, 'sinceMs'> {
+export interface BackupScheduleChange extends Pick<BackupSchedule, 'destination' | 'everyMs'> {
   /** False at the start of a backup. */
   readonly isComplete: boolean;
   /** The proposer's wall time. */
   readonly atMs: number;
 }
 
-/** The snapshot format has no field for this, so it is kept beside the schedules that log entries create. */
-const completions = new WeakMap<BackupSchedule, boolean>();
-
-/** Whether `sinceMs` is the end of a backup. Undefined from a snapshot until the next backup. */
-export function hasCompleted(schedule: BackupSchedule): boolean | undefined {
-  return completions.get(schedule);
+/** Returns the fields of a schedule that a snapshot stores. */
+export function toSavedSchedule({ destination, everyMs, sinceMs }: BackupSchedule): BackupSchedule {
+  return { destination, everyMs, sinceMs };
 }
 
 /** An interval of 0 removes the schedule. @returns the new schedules, or the refusal. */
@@ -46,8 +45,6 @@ export function changeSchedules(
     return new Fault('failed_precondition', detail, { reason: 'too_many_schedules' });
   }
   const sinceMs = isComplete || known === undefined ? atMs : known.sinceMs;
-  const schedule = { destination, everyMs, sinceMs };
-  const completion = isComplete || known === undefined ? isComplete : hasCompleted(known);
-  if (completion !== undefined) completions.set(schedule, completion);
-  return [...others, schedule];
+  const hasCompleted = isComplete || known === undefined ? isComplete : known.hasCompleted;
+  return [...others, { destination, everyMs, sinceMs, hasCompleted }];
 }

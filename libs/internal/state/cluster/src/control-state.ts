@@ -17,7 +17,7 @@ import { Fault } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap } from '@ringwatch/hash-ring';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
-import { changeSchedules, type BackupSchedule } from './backup-schedules.ts';
+import { changeSchedules, toSavedSchedule, type BackupSchedule } from './backup-schedules.ts';
 import type { ClusterMember, PartitionPlacement } from './cluster-topology.ts';
 import { DeliveryTable, type DeliveriesSnapshot } from './delivery-table.ts';
 import { HaTable, type HaElection } from './ha-table.ts';
@@ -33,7 +33,7 @@ import {
   recoveryRefusal,
 } from './member-refusals.ts';
 import { SilenceTable, type Silence } from './silence-table.ts';
-import { applyStoreEntry, restoreStorePhase, storePhaseOf, type StorePhase } from './store-phase.ts';
+import { advanceStorePhase, type StoreEntry, type StorePhase } from './store-phase.ts';
 
 /** The complete state, in snapshot form. */
 export interface ControlSnapshot {
@@ -105,6 +105,7 @@ export class ControlState {
   #acceptedLosses: readonly Loss[];
   #backups: readonly BackupSchedule[];
   #hasRestoredBlocks: boolean;
+  #storePhase: StorePhase | undefined;
   #map: PartitionMap;
   #nextNodeId: number;
   #appliedIndex: number;
@@ -133,7 +134,7 @@ export class ControlState {
     this.#placements = [...snapshot.places];
     for (const member of snapshot.members) this.#members.set(member.id, member);
     this.#trackCopies(snapshot.copies);
-    restoreStorePhase(this, snapshot.storePhase);
+    this.#storePhase = snapshot.storePhase;
   }
 
   /** Returns the state before the first entry, which is identical on all initial members. */
@@ -237,6 +238,15 @@ export class ControlState {
     return this.#hasRestoredBlocks;
   }
 
+  /**
+   * The progress from the embedded store to Redis. Undefined until the switch, and in a cluster that uses
+   * Redis without a switch.
+   * @internal
+   */
+  get storePhase(): StorePhase | undefined {
+    return this.#storePhase;
+  }
+
   /** The committed configuration documents. */
   get settings(): SettingsSnapshot {
     return this.#settings.current;
@@ -279,7 +289,6 @@ export class ControlState {
   }
 
   snapshot(): ControlSnapshot {
-    const storePhase = storePhaseOf(this);
     return {
       version: 1,
       clusterId: this.clusterId,
@@ -297,11 +306,11 @@ export class ControlState {
       ...(!this.#deliveries.isPristine && { deliveries: this.#deliveries.snapshot() }),
       ...(this.elections.size > 0 && { elections: [...this.elections.values()] }),
       ...(this.acceptedLosses.length > 0 && { acceptedLosses: this.acceptedLosses }),
-      ...(this.backups.length > 0 && { backups: this.backups }),
+      ...(this.backups.length > 0 && { backups: this.backups.map(toSavedSchedule) }),
       ...(this.hasRestoredBlocks && { hasRestoredBlocks: true }),
       ...(this.settings.revision > 0 && { settings: this.settings }),
       ...(this.#copies && this.#placements.length > 0 && { copies: this.#copies.snapshot() }),
-      ...(storePhase && { storePhase }),
+      ...(this.#storePhase && { storePhase: this.#storePhase }),
     };
   }
 
@@ -359,7 +368,7 @@ export class ControlState {
       case 'settings':
         return this.#settings.apply(this.#appliedIndex, entry);
       case 'store':
-        return applyStoreEntry(this, entry);
+        return this.#enterStorePhase(entry);
       case 'version':
         return this.#raiseVersion(entry.version, timeMs);
     }
@@ -369,6 +378,13 @@ export class ControlState {
     const changed = changeSchedules(this.#backups, entry);
     if (changed instanceof Fault) return changed;
     this.#backups = changed;
+    return undefined;
+  }
+
+  #enterStorePhase(entry: StoreEntry): Fault | undefined {
+    const phase = advanceStorePhase(this.#storePhase, entry);
+    if (phase instanceof Fault) return phase;
+    this.#storePhase = phase;
     return undefined;
   }
 

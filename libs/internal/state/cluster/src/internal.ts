@@ -14,7 +14,7 @@ export {
   type SettingsDocument,
   type SettingsSnapshot,
 } from './settings-table.ts';
-export { changeSchedules, hasCompleted, type BackupSchedule } from './backup-schedules.ts';
+export { changeSchedules, toSavedSchedule, type BackupSchedule } from './backup-schedules.ts';
 export type { AnyControlEntry, CopyState, RecoveredCopy } from './control-entry.ts';
 export { FULL_COPY_MEMBERS_MAX, type CopyTable } from './copy-table.ts';
 export { BROKERS_MAX } from './member-refusals.ts';
@@ -50,4 +50,4 @@ export {
   type RecentMessage,
 } from './delivery-table.ts';
 export { BrokenLinks, type LinkView } from './broken-links.ts';
-export { STORE_PHASES, storePhaseOf, type StoreEntry, type StorePhase } from './store-phase.ts';
+export { STORE_PHASES, type StoreEntry, type StorePhase } from './store-phase.ts';

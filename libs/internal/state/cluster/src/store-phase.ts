@@ -18,29 +18,16 @@ export interface StoreEntry {
   readonly by?: string | undefined;
 }
 
-interface PhasedState {
-  readonly clusterId: string;
-}
-
-const phases = new WeakMap<PhasedState, StorePhase | undefined>();
-
-/** Returns undefined until the switch, and for a cluster that uses Redis without one. */
-export function storePhaseOf(state: PhasedState): StorePhase | undefined {
-  return phases.get(state);
-}
-
-export function restoreStorePhase(state: PhasedState, saved: StorePhase | undefined): void {
-  phases.set(state, saved);
-}
-
-/** @returns the refusal, if the entry skips a phase. */
-export function applyStoreEntry(state: PhasedState, { phase }: StoreEntry): Fault | undefined {
-  const current = storePhaseOf(state) ?? 'embedded';
-  const steps = STORE_PHASES.indexOf(phase) - STORE_PHASES.indexOf(current);
+/** Returns the phase after the entry, or the refusal if the entry skips a phase. */
+export function advanceStorePhase(
+  current: StorePhase | undefined,
+  { phase }: StoreEntry,
+): StorePhase | undefined | Fault {
+  const from = current ?? 'embedded';
+  const steps = STORE_PHASES.indexOf(phase) - STORE_PHASES.indexOf(from);
   if (steps > 1) {
-    const detail = `cannot enter the store phase "${phase}" from "${current}"; see ringwatch status`;
+    const detail = `cannot enter the store phase "${phase}" from "${from}"; see ringwatch status`;
     return new Fault('failed_precondition', detail, { reason: 'store_phase' });
   }
-  if (steps === 1) phases.set(state, phase);
-  return undefined;
+  return steps === 1 ? phase : current;
 }

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import {
-  appliedRetentionsOf,
   findBounds,
   LATER_RULES_MAX,
   type AppliedRetention,
@@ -37,19 +36,19 @@ test('the stored entries and the stored snapshot of cluster version 10 give the 
   const stored = JSON.parse(readFileSync(FIXTURE, 'utf8')) as Record<'entries' | 'snapshot', string[]>;
   const decode = (text: string) => Buffer.from(text, 'base64');
   const state = replay(stored.entries.map(decode));
-  const applied = appliedRetentionsOf(state);
+  const applied = state.appliedRetentions;
   expect(stored.entries.map(decode)).toEqual(ENTRIES.map(encode));
   expect(applied).toMatchObject([
     { index: 1, untilMs: 5_000, rules: rulesOf(10), laterRules: [rulesOf(20)], done: { stores: 's' } },
   ]);
-  expect(appliedRetentionsOf(restore(stored.snapshot.map(decode)))).toEqual(applied);
-  expect(appliedRetentionsOf(restore(writeSnapshot(state)))).toEqual(applied);
+  expect(restore(stored.snapshot.map(decode)).appliedRetentions).toEqual(applied);
+  expect(restore(writeSnapshot(state)).appliedRetentions).toEqual(applied);
 });
 
 test('a repeated request and the entries of an earlier application have no effect', () => {
   const entries = [APPLY, { ...APPLY, id: 'two' }];
   const delayed = replay([...entries, ...ENTRIES].map(encode));
-  expect(appliedRetentionsOf(delayed)).toEqual(appliedRetentionsOf(replay(entries.map(encode))));
+  expect(delayed.appliedRetentions).toEqual(replay(entries.map(encode)).appliedRetentions);
 });
 
 test.each([
@@ -59,6 +58,6 @@ test.each([
   [Array.from({ length: LATER_RULES_MAX + 1 }, () => 1), 5, Infinity],
 ])('after the retentions %j and %i, nothing is shortened below %d', (laterMs, inForceMs, maxMs) => {
   const changes = laterMs.map((ms): RetentionEntry => ({ kind: 'changed', index: 1, rules: rulesOf(ms) }));
-  const [applied] = appliedRetentionsOf(replay([APPLY, ...changes].map(encode))) as [AppliedRetention];
+  const [applied] = replay([APPLY, ...changes].map(encode)).appliedRetentions as [AppliedRetention];
   expect(findBounds(applied, rulesOf(inForceMs), 'a', 'historyMs')).toEqual({ minMs: 10, maxMs });
 });

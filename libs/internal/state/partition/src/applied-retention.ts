@@ -61,6 +61,7 @@ interface RetainingState {
   readonly hosts: HostTable;
   readonly catalogue: SharedCatalogue;
   readonly timeMs: number;
+  readonly appliedRetentions: readonly AppliedRetention[];
 }
 
 /** Earlier applications serve only the audit log, and the expired ranges of queries. */
@@ -69,38 +70,31 @@ const APPLICATIONS_MAX = 50;
 export const LATER_RULES_MAX = 16;
 /** Data from a clock that was further ahead must not extend an application to the data that follows it. */
 const AHEAD_MS_MAX = 3_600_000;
-const NONE: readonly AppliedRetention[] = [];
 
-const applications = new WeakMap<RetainingState, readonly AppliedRetention[]>();
 const globs = new WeakMap<RetentionRule, (hostId: string) => boolean>();
 
-/** Oldest first. The array is replaced and never modified. */
-export function appliedRetentionsOf(state: RetainingState): readonly AppliedRetention[] {
-  return applications.get(state) ?? NONE;
-}
-
-export function restoreAppliedRetentions(state: RetainingState, saved = NONE): void {
-  applications.set(state, saved);
-}
-
-export function applyRetentionEntry(state: RetainingState, index: number, entry: RetentionEntry): void {
-  const all = appliedRetentionsOf(state);
+/** Returns the partition's applied retentions after the entry. */
+export function applyRetentionEntry(
+  state: RetainingState,
+  index: number,
+  entry: RetentionEntry,
+): readonly AppliedRetention[] {
+  const all = state.appliedRetentions;
   const latest = all.at(-1);
   const { timeMs } = state;
   if (entry.kind === 'apply') {
     const { id, by, rules } = entry;
-    if (all.some((known) => known.id === id)) return;
+    if (all.some((known) => known.id === id)) return all;
     const folderIds = state.catalogue.folders.map((folder) => folder.id);
     const added = { id, by, rules, index, timeMs, untilMs: findNewestMs(state), folderIds, laterRules: [] };
-    applications.set(state, [...all.slice(1 - APPLICATIONS_MAX), added]);
-    return;
+    return [...all.slice(1 - APPLICATIONS_MAX), added];
   }
-  if (latest?.index !== entry.index) return;
+  if (latest?.index !== entry.index) return all;
   const change =
     entry.kind === 'done'
       ? { done: { stores: entry.stores, timeMs: latest.done?.timeMs ?? timeMs } }
       : { laterRules: [...latest.laterRules, entry.rules].slice(0, LATER_RULES_MAX) };
-  applications.set(state, [...all.slice(0, -1), { ...latest, ...change }]);
+  return [...all.slice(0, -1), { ...latest, ...change }];
 }
 
 function findNewestMs({ hosts, timeMs }: RetainingState): number {

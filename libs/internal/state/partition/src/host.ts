@@ -9,7 +9,7 @@
  */
 import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
 import { readLabels, type Block, type Labels, type Report } from '@ringwatch/metrics';
-import { recordArrival, runningAtMs } from './liveness.ts';
+import { recordArrival, runningAtMs, type OldArrivals } from './liveness.ts';
 import type { KnownSchema } from './schema-table.ts';
 import { Timeline } from './timeline.ts';
 
@@ -84,6 +84,8 @@ export interface HostRecord {
   samples?: HostSampleTimes | undefined;
   /** Undefined unless the host is retired. */
   retirement?: Retirement | undefined;
+  /** Not replicated; see liveness.ts. */
+  oldArrivals?: OldArrivals | undefined;
 }
 
 export function newHost(hostId: string, seenMs: number, index: number): HostRecord {
@@ -103,6 +105,7 @@ export function newHost(hostId: string, seenMs: number, index: number): HostReco
     timeline: new Timeline(),
     samples: undefined,
     retirement: undefined,
+    oldArrivals: undefined,
   };
 }
 

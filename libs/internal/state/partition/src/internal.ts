@@ -18,7 +18,6 @@ export type {
 } from './shared-catalogue.ts';
 export { SharedCatalogue } from './shared-catalogue.ts';
 export {
-  appliedRetentionsOf,
   clampLifetime,
   findBounds,
   findRule,
@@ -31,4 +30,4 @@ export {
   type RetentionRule,
   type RetentionRules,
 } from './applied-retention.ts';
-export { storeSwitchOf, UNBOUND_IDENTITY, type PartitionSwitch } from './store-switch.ts';
+export { UNBOUND_IDENTITY, type PartitionSwitch } from './store-switch.ts';

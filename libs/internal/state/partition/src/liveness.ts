@@ -3,8 +3,8 @@
  * reports are old, as in an import. Old timestamps that advance in real time come from a running host whose
  * clock is behind.
  *
- * The arrivals of old reports are kept outside the replicated state: snapshots omit them, and they do not
- * affect how entries are applied. Tested by host.spec.ts.
+ * The arrivals of old reports are not replicated: snapshots omit them, and they do not affect how entries
+ * are applied. Tested by host.spec.ts.
  */
 
 /** A report that is older than this on arrival does not show by itself that its host is running. */
@@ -14,6 +14,7 @@ interface SeenHost {
   readonly lastSeenMs: number;
   readonly latestTimestamp: number;
   readonly samples?: { readonly reportedMs: number } | undefined;
+  oldArrivals?: OldArrivals | undefined;
 }
 
 /** Unix milliseconds. Of several reports that arrive together, the last one counts. */
@@ -23,16 +24,19 @@ interface Arrival {
 }
 
 /** The last two arrivals of old reports. */
-const oldArrivals = new WeakMap<SeenHost, { last: Arrival; previous: Arrival | undefined }>();
+export interface OldArrivals {
+  readonly last: Arrival;
+  readonly previous: Arrival | undefined;
+}
 
 /** Records a report that arrived at `host.lastSeenMs`. `timestamp` is in Unix seconds. */
 export function recordArrival(host: SeenHost, timestamp: number): void {
   const { lastSeenMs: seenMs } = host;
   const datedMs = timestamp * 1_000;
   if (seenMs - datedMs <= DELIVERY_LAG_MS_MAX) return;
-  const known = oldArrivals.get(host);
+  const known = host.oldArrivals;
   const previous = known?.last.seenMs === seenMs ? known.previous : known?.last;
-  oldArrivals.set(host, { last: { seenMs, datedMs }, previous });
+  host.oldArrivals = { last: { seenMs, datedMs }, previous };
 }
 
 /** Returns when a report last showed that the host was running, in Unix milliseconds. */
@@ -55,7 +59,7 @@ export function showsRunning(key: string, value: number): boolean {
 }
 
 function advancesInRealTime(host: SeenHost, seenMs: number): boolean {
-  const { last, previous } = oldArrivals.get(host) ?? {};
+  const { last, previous } = host.oldArrivals ?? {};
   if (last?.seenMs !== seenMs || previous === undefined) return false;
   const elapsedMs = last.seenMs - previous.seenMs;
   return Math.abs(last.datedMs - previous.datedMs - elapsedMs) <= elapsedMs / 2;

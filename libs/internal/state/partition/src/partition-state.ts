@@ -47,7 +47,8 @@ import { SharedCatalogue } from './shared-catalogue.ts';
 import { StorageRoutes } from './storage-routes.ts';
 import { applyRoutes, detachFormerRoutes, minWatermark, switchStore } from './storage-targets.ts';
 import type { ReportLocation } from './timeline.ts';
-import { applyRetentionEntry } from './applied-retention.ts';
+import { applyRetentionEntry, type AppliedRetention } from './applied-retention.ts';
+import type { PartitionSwitch } from './store-switch.ts';
 
 export { ReportStatus };
 
@@ -103,6 +104,16 @@ export class PartitionState {
   readonly seriesDeletions: SeriesDeletions = new SeriesDeletions();
   /** The history blocks in shared buckets. It carries no compatibility promise. */
   readonly catalogue: SharedCatalogue = new SharedCatalogue();
+  /**
+   * The retentions that operators have applied, oldest first. The array is replaced and never modified.
+   * @internal
+   */
+  appliedRetentions: readonly AppliedRetention[] = [];
+  /**
+   * Undefined unless the partition has switched from the embedded store to Redis. A switch is permanent.
+   * @internal
+   */
+  storeSwitch: PartitionSwitch | undefined;
   appliedIndex = 0;
   /** The first retained log index. */
   firstIndex = 1;
@@ -181,7 +192,7 @@ export class PartitionState {
         this.seriesDeletions.startStep(index, entry.body.hosts);
         return NO_STATUSES;
       case 'retention':
-        applyRetentionEntry(this, index, entry.body);
+        this.appliedRetentions = applyRetentionEntry(this, index, entry.body);
         return NO_STATUSES;
       case 'detach':
         detachFormerRoutes(this, entry.body.since);

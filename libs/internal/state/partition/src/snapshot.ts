@@ -27,8 +27,8 @@ import type { SavedCatalogue } from './shared-catalogue.ts';
 import { StorageRoutes, type RoutePeriod } from './storage-routes.ts';
 import type { KnownSchema } from './schema-table.ts';
 import { SAVED_BYTES, Timeline } from './timeline.ts';
-import { appliedRetentionsOf, restoreAppliedRetentions, type AppliedRetention } from './applied-retention.ts';
-import { restoreStoreSwitch, storeSwitchOf, type PartitionSwitch } from './store-switch.ts';
+import type { AppliedRetention } from './applied-retention.ts';
+import type { PartitionSwitch } from './store-switch.ts';
 
 const VERSION = 2;
 /** Written only once the partition has had samples or metadata, so that older builds can read all others. */
@@ -153,8 +153,7 @@ function headerOf(state: PartitionState): Header {
   const { steps } = state.series;
   const seriesDeletions = state.seriesDeletions.save();
   const catalogue = state.catalogue.save();
-  const retentions = appliedRetentionsOf(state);
-  const storeSwitch = storeSwitchOf(state);
+  const { appliedRetentions: retentions, storeSwitch } = state;
   const version = steps.length > 0 || state.metadata.size > 0 ? VERSION_WITH_SAMPLES : VERSION;
   return {
     version: seriesDeletions === undefined && catalogue === undefined ? version : VERSION_WITH_DELETIONS,
@@ -279,8 +278,8 @@ function stateOf(header: Header): PartitionState {
   state.series.steps = [...(header.sampleSteps ?? [])];
   if (header.seriesDeletions !== undefined) state.seriesDeletions.restore(header.seriesDeletions);
   Object.assign(state.catalogue, header.catalogue);
-  restoreAppliedRetentions(state, header.retentions);
-  restoreStoreSwitch(state, header.storeSwitch);
+  state.appliedRetentions = header.retentions ?? [];
+  state.storeSwitch = header.storeSwitch;
   return state;
 }
 

@@ -3,7 +3,7 @@ import type { StorageRouting, Watermark } from './entry.ts';
 import type { HostTable } from './host-table.ts';
 import type { SharedCatalogue } from './shared-catalogue.ts';
 import { MAIN_CLUSTER, StorageRoutes } from './storage-routes.ts';
-import { recordStoreSwitch, storeSwitchOf, UNBOUND_IDENTITY } from './store-switch.ts';
+import { createStoreSwitch, UNBOUND_IDENTITY, type PartitionSwitch } from './store-switch.ts';
 
 /** The part of the partition's state that a change of routes reads or changes. */
 interface RoutingState {
@@ -12,6 +12,7 @@ interface RoutingState {
   readonly catalogue: SharedCatalogue;
   readonly timeMs: number;
   routes: StorageRoutes;
+  storeSwitch: PartitionSwitch | undefined;
 }
 
 const NEW_TARGET = { identity: { server: '', data: '' }, flushed: 0, believed: 0 };
@@ -27,8 +28,8 @@ export function switchStore(
   index: number,
   { routes = [], layout, switchesTo }: Partial<StorageRouting> = {},
 ): void {
-  if (switchesTo === undefined || storeSwitchOf(state) !== undefined) return;
-  recordStoreSwitch(state, index, switchesTo);
+  if (switchesTo === undefined || state.storeSwitch !== undefined) return;
+  state.storeSwitch = createStoreSwitch(state.hosts, index, switchesTo);
   state.routes = new StorageRoutes([{ since: index, sinceMs: state.timeMs, routes, layout }]);
   state.catalogue.unseal(0);
   for (const tier of state.routes.tiers) {
@@ -75,7 +76,7 @@ export function minWatermark(
   named: string | undefined,
   has: (watermark: Watermark) => number,
 ): number {
-  const main = named ?? storeSwitchOf(state)?.target;
+  const main = named ?? state.storeSwitch?.target;
   if (main === undefined) return Infinity;
   const known = state.routes.tiers.flatMap((tier) => state.targets.get(targetOf(tier, main)) ?? []);
   return Math.min(...known.map(has));

@@ -11,27 +11,12 @@ export interface PartitionSwitch {
   readonly untilMs: number;
 }
 
-interface SwitchingState {
-  readonly hosts: HostTable;
-}
-
 /** The identity in a watermark from the switch until a leader reaches the target. Any store matches it. */
 export const UNBOUND_IDENTITY: StoreIdentity = { server: '', data: 'unbound' };
 
-const switches = new WeakMap<SwitchingState, PartitionSwitch | undefined>();
-
-/** Returns undefined unless the partition has switched. A switch is permanent. */
-export function storeSwitchOf(state: SwitchingState): PartitionSwitch | undefined {
-  return switches.get(state);
-}
-
-export function restoreStoreSwitch(state: SwitchingState, saved: PartitionSwitch | undefined): void {
-  switches.set(state, saved);
-}
-
-export function recordStoreSwitch(state: SwitchingState, index: number, target: string): void {
+export function createStoreSwitch(hosts: HostTable, index: number, target: string): PartitionSwitch {
   let untilMs = 0;
-  for (const { latestTimestamp, clockWentBackFrom = 0, samples } of state.hosts.values())
+  for (const { latestTimestamp, clockWentBackFrom = 0, samples } of hosts.values())
     untilMs = Math.max(untilMs, latestTimestamp * 1_000, clockWentBackFrom * 1_000, samples?.lastMs ?? 0);
-  switches.set(state, { target, index, untilMs });
+  return { target, index, untilMs };
 }

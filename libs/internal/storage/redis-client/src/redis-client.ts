@@ -80,13 +80,6 @@ const PING: KeyedCommand = { key: '', name: 'ping', args: [] };
 /** After this long without a reply, the cluster is rediscovered, because all addresses may have changed. */
 export const LOST_AFTER_MS = 10_000;
 
-const clusters = new WeakMap<RedisClient, Cluster>();
-
-/** Returns the ioredis client of a Redis Cluster, which only this package may use. */
-export function clusterOf(client: RedisClient): Cluster | undefined {
-  return clusters.get(client);
-}
-
 export class RedisClient {
   readonly #client: Redis | Cluster;
   readonly #clock: Clock;
@@ -103,11 +96,18 @@ export class RedisClient {
     this.#client = address.mode === 'cluster' ? openCluster(address) : createRedis(options);
     renewPassword(this.#client, address);
     if (this.#client instanceof Redis) revive(this.#client);
-    else clusters.set(this, this.#client);
     if (reads !== 'primary') this.#readers = new ReadServers(this.#client, address, reads, clock);
     this.#clock = clock;
     this.#answeredAtMs = clock.monotonicMs();
     this.reasonOf = reasonsOf(this.#client, logger);
+  }
+
+  /**
+   * The ioredis client of a Redis Cluster, which only this package may use.
+   * @internal
+   */
+  get cluster(): Cluster | undefined {
+    return this.#client instanceof Redis ? undefined : this.#client;
   }
 
   /** Resolves when a server responds. @throws {Fault} if none does within {@link READY_MS_MAX}. */

@@ -8,7 +8,7 @@ import { assert, type Clock } from '@ringwatch/kernel';
 import { slotOf } from '@ringwatch/redis-keyspace';
 import type { Cluster } from 'ioredis';
 import { RedisCheck, type RedisCheckOptions } from './redis-check.ts';
-import { clusterOf, LOST_AFTER_MS, RedisClient, type KeyedCommand } from './redis-client.ts';
+import { LOST_AFTER_MS, RedisClient, type KeyedCommand } from './redis-client.ts';
 import { redisFault } from './redis-fault.ts';
 import { formatRedisUrl, parseRedisUrl } from './redis-url.ts';
 
@@ -37,7 +37,7 @@ export class SlotClient {
   constructor(options: SlotClientOptions) {
     this.#options = options;
     this.#client = new RedisClient(options);
-    const cluster = clusterOf(this.#client);
+    const { cluster } = this.#client;
     assert(cluster !== undefined, 'a slot client needs the URL of a Redis Cluster');
     this.#cluster = cluster;
     this.#check = new RedisCheck(options);

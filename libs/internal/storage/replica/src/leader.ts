@@ -22,7 +22,7 @@ import {
   type PartitionState,
   type Watermark,
 } from '@ringwatch/partition';
-import { storeSwitchOf, type AllEntryBodies, type SampleGroup } from '@ringwatch/partition/internal';
+import type { AllEntryBodies, SampleGroup } from '@ringwatch/partition/internal';
 import { describeDuration } from '@ringwatch/kernel/internal/duration';
 import type { HostRetention } from './host-retention.ts';
 import { CLOCK_JUMP_MS, type LeaderClock } from './log/leader-clock.ts';
@@ -226,7 +226,7 @@ export class Leader {
   #areSettingsDue(): boolean {
     const { state, settings } = this.#options;
     // A broker that has yet to learn of the switch would replace the routes of Redis by local ones.
-    if (storeSwitchOf(state) !== undefined && settings().storage?.layout === undefined) return false;
+    if (state.storeSwitch !== undefined && settings().storage?.layout === undefined) return false;
     // Each route change is kept for a while, and their number is limited.
     const isTaken = state.routes.periods.length < PERIODS_MAX;
     return isTaken && JSON.stringify(settings()) !== JSON.stringify(state.settings);

@@ -15,7 +15,6 @@
 import { checkIntegers, Fault } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type AppliedEntry, type PartitionState } from '@ringwatch/partition';
-import { storeSwitchOf } from '@ringwatch/partition/internal';
 import { Leader } from './leader.ts';
 import { LeaderClock } from './log/leader-clock.ts';
 import type { ReplicaOptions } from './replica-options.ts';
@@ -137,7 +136,7 @@ export class PartitionReplica {
       guard: (timeMs) => this.#leadership.guard(timeMs),
       targets: this.targets,
       sharedTarget: () =>
-        this.targets.isShared ? this.targets.targetOf(MAIN_CLUSTER).id : storeSwitchOf(state)?.target,
+        this.targets.isShared ? this.targets.targetOf(MAIN_CLUSTER).id : state.storeSwitch?.target,
     });
     this.#leadership.leader = leader;
     this.targets.lead(leader);

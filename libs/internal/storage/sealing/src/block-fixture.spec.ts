@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MetricSelection, summaryOf, toPlain } from '@ringwatch/metrics';
-import { tablesOf } from '@ringwatch/metrics-store/internal';
 import { HostRollups } from '@ringwatch/replica/internal';
 import { mergeSeries, readPage, type StoredPage } from '@ringwatch/samples';
 import { RollupPage } from '@ringwatch/samples/internal';
@@ -97,7 +96,7 @@ test.each([
   ['after a rebuild of its catalogue', (folder: string) => rmSync(join(folder, 'blocks/0/catalogue'))],
 ])('a store with blocks of version 1 reads back whole, %s', async (_, prepare) => {
   const { store, target } = await open(prepare);
-  expect(tablesOf(store).oldestWindow).toBe(Infinity);
+  expect(store.parts.tables.oldestWindow).toBe(Infinity);
   for (const hostId of HOSTS) {
     await expectRawHistory(target, hostId);
     await expectHours(target, hostId);

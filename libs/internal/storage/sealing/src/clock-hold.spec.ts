@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
 import { systemClock } from '@ringwatch/kernel/system';
 import { MetricSelection } from '@ringwatch/metrics';
-import { partsOf, tablesOf } from '@ringwatch/metrics-store/internal';
 import { expect, onTestFinished, test } from 'vitest';
 import {
   createReports,
@@ -31,7 +30,7 @@ async function runAhead() {
   await target.write([...REPORTS, ...createReports('web', KEPT_DAY + DAY + AHEAD)], options);
   for (let pass = 0; pass < 3; pass++) await sealed.maintain();
   const limitTo = async (bytesMax: number): Promise<void> => {
-    Object.assign(partsOf(store).retention, { bytesMax });
+    Object.assign(store.parts.retention, { bytesMax });
     await sealed.maintain();
   };
   const readDay = (day: number) => target.range('web', day, day + DAY, Infinity);
@@ -40,7 +39,7 @@ async function runAhead() {
 
 test('sealing and rollups continue during a hold, and a confirmation expires the history', async () => {
   const { clock, store, sealed, target, readDay } = await runAhead();
-  expect(tablesOf(store).oldestWindow).toBe(Infinity);
+  expect(store.parts.tables.oldestWindow).toBe(Infinity);
   expect((await readDay(KEPT_DAY)).reports).toEqual(REPORTS);
   expect(await target.summaries.hours('web', KEPT_DAY, NOW, new MetricSelection([]))).toHaveLength(HOURS);
   clock.confirm();

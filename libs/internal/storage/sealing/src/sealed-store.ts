@@ -15,7 +15,6 @@ import { Fault, Semaphore } from '@ringwatch/kernel';
 import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import {
-  partsOf,
   spareBytesIn,
   targetOf,
   type EmbeddedDatabase,
@@ -76,7 +75,7 @@ export class SealedStore {
     readonly history: SealedHistory,
   ) {
     const { store, workerUrl, onCorrupt = () => undefined } = options;
-    const { database, tables, retention } = partsOf(store);
+    const { database, tables, retention } = store.parts;
     const inline: JobRunner = {
       run: (job) => runBlockJob(history.reader.bucket, job),
       release: async () => undefined,
@@ -122,7 +121,7 @@ export class SealedStore {
 
   /** Call it right after the store has opened. It takes over the store's background work. */
   static async open(options: SealedStoreOptions): Promise<SealedStore> {
-    const { database, retention } = partsOf(options.store);
+    const { database, retention } = options.store.parts;
     const address: BucketAddress = { kind: 'folder', path: join(database.folder, BLOCKS_FOLDER) };
     const { partitionCount, wrapBucket = (plain) => plain } = options;
     const addresses = { local: address, folders: {} };

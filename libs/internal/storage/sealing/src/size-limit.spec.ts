@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { FolderBucket, totalBytes } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
 import { MetricSelection } from '@ringwatch/metrics';
-import { partsOf } from '@ringwatch/metrics-store/internal';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   createReports,
@@ -39,7 +38,7 @@ async function openLimited(part: number) {
     await sealed.maintain();
     expect(sealed.problem).toBeUndefined();
     expect(store.historyBytes).toBeLessThanOrEqual(bytesMax);
-    const hours = (partsOf(store).retention.keptSince - KEPT_DAY) / HOUR;
+    const hours = (store.parts.retention.keptSince - KEPT_DAY) / HOUR;
     const { reports } = await target.range(HOST, KEPT_DAY, NOW, REPORTS.length);
     expect(reports).toEqual(REPORTS.slice(hours * ROWS_PER_HOUR));
     const rollups = await target.summaries.hours(HOST, KEPT_DAY, NOW, new MetricSelection([]));

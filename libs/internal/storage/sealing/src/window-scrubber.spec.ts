@@ -7,7 +7,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { packValues, schemaOf } from '@ringwatch/metrics';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
-import { compact, partsOf } from '@ringwatch/metrics-store/internal';
+import { compact } from '@ringwatch/metrics-store/internal';
 import { readPage } from '@ringwatch/samples';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
@@ -82,7 +82,7 @@ beforeAll(async () => {
     await target.samples.write([{ hostId, series }], options);
   }
   // A compact file has no outdated copies of its keys.
-  await compact(partsOf(store), async () => Infinity, { fraction: 0, bytes: 0 });
+  await compact(store.parts, async () => Infinity, { fraction: 0, bytes: 0 });
   await store.close();
 });
 afterAll(() => rmSync(root, { recursive: true }));

@@ -3,7 +3,6 @@ import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import type { QueryRequest } from '@ringwatch/contracts';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { partsOf } from '@ringwatch/metrics-store/internal';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { IS_FULL } from '../../../../../../tools/services/seeds.mjs';
@@ -194,7 +193,7 @@ test('the query thread reads the blocks itself, and reports a corrupt block as a
   const { explanation } = await ask(thread, request);
   expect(Object.keys(explanation.reads)).toEqual(['blocks']);
   expect(explanation.tiers.blockBytes).toBeGreaterThan(0);
-  const { folder } = partsOf(bench.history as EmbeddedStore).database;
+  const { folder } = (bench.history as EmbeddedStore).parts.database;
   for (const { name } of history.rawBlocks) truncateSync(join(folder, 'blocks', name));
   expect((await ask(thread, request)).warnings.join()).toMatch(/history block .* is corrupt/);
 });

@@ -1,4 +1,4 @@
-import { changeSchedules, type BackupSchedule } from '@ringwatch/cluster/internal';
+import { changeSchedules, toSavedSchedule, type BackupSchedule } from '@ringwatch/cluster/internal';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { BackupAges } from './backup-ages.ts';
@@ -19,7 +19,7 @@ test('an attempt is not shown as a backup, and a schedule from a snapshot claims
   expect(ages.list()).toMatchObject([{ ageMs: 1_000, hasCompleted: true, isOverdue: false }]);
   await record(false);
   expect(ages.list()).toMatchObject([{ ageMs: 2_000, hasCompleted: true, isOverdue: true }]);
-  schedules = JSON.parse(JSON.stringify(schedules));
+  schedules = schedules.map(toSavedSchedule);
   await record(false);
   expect(ages.list()).toMatchObject([{ ageMs: 3_000, hasCompleted: undefined }]);
 });

@@ -1,5 +1,5 @@
 /** The age of each scheduled backup, for the cluster status and the metrics. */
-import { hasCompleted, type BackupSchedule } from '@ringwatch/cluster/internal';
+import type { BackupSchedule } from '@ringwatch/cluster/internal';
 import type { Cluster } from '@ringwatch/contracts';
 import type { Clock } from '@ringwatch/kernel';
 import { isFromFuture } from '@ringwatch/kernel/internal/future';
@@ -18,10 +18,10 @@ export class BackupAges {
 
   list(): NonNullable<Cluster['backups']>['schedules'] {
     return this.schedules().map((schedule) => {
-      const { destination, everyMs } = schedule;
+      const { destination, everyMs, hasCompleted } = schedule;
       const ageMs = this.#measureAgeMs(schedule.sinceMs);
       const isOverdue = ageMs > OVERDUE_INTERVALS * everyMs;
-      return { destination, everyMs, ageMs, hasCompleted: hasCompleted(schedule), isOverdue };
+      return { destination, everyMs, ageMs, hasCompleted, isOverdue };
     });
   }
 

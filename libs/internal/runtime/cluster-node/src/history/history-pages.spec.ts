@@ -1,5 +1,4 @@
 import { systemClock } from '@ringwatch/kernel/system';
-import { tablesOf } from '@ringwatch/metrics-store/internal';
 import { loadReport } from '@ringwatch/replica/fake';
 import { readPage, type HostSeries } from '@ringwatch/samples';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -76,7 +75,7 @@ test.each([600, 240, 1_800])(
 
 test('a move copies the rollups of expired samples, and a drop deletes them', async () => {
   const { source, target } = await addBrokers();
-  const { sampleRollups, samples } = tablesOf(source.store);
+  const { sampleRollups, samples } = source.store.parts.tables;
   const everything = { start: 0, end: Infinity };
   await sampleRollups.build('a', { startMs: 0, endMs: (DAY + 3_600) * 1_000, retentionMs: RETENTION_MS });
   await samples.forget('a');
@@ -84,7 +83,7 @@ test('a move copies the rollups of expired samples, and a drop deletes them', as
   expect(pages.flatMap(({ schema }) => schema.keys)).toHaveLength(300);
   target.start();
   await until(() => target.isComplete);
-  expect(await tablesOf(target.store).sampleRollups.covers('a', DAY * 1_000, pages)).toBe(true);
+  expect(await target.store.parts.tables.sampleRollups.covers('a', DAY * 1_000, pages)).toBe(true);
   await source.partitions.drop(PARTITION);
   expect((await sampleRollups.pages('a', everything)).pages).toEqual([]);
 });

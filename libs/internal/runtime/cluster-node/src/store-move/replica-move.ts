@@ -10,7 +10,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { Fault } from '@ringwatch/kernel';
 import type { StorageClusters } from '@ringwatch/metrics-store/internal';
 import { clusterOf, MAIN_CLUSTER } from '@ringwatch/partition';
-import { appliedRetentionsOf, storeSwitchOf } from '@ringwatch/partition/internal';
 import { logNameOf, type PartitionReplica } from '@ringwatch/replica/internal';
 import { hasPendingDeletion, HostCopy, type SealedHistory } from '@ringwatch/sealing';
 import type { MovePass } from './move-passes.ts';
@@ -47,7 +46,7 @@ export class ReplicaMove {
     return [
       routes.since,
       marks,
-      appliedRetentionsOf(this.#state).at(-1)?.index,
+      this.#state.appliedRetentions.at(-1)?.index,
       this.options.replica.flush.lostUntil,
     ];
   }
@@ -146,7 +145,7 @@ export class ReplicaMove {
       const { store } = this.options.clusters.get(tier);
       const isSame = isDeepStrictEqual(await store.identity(true), this.#mirror.markOf(tier)?.identity);
       const index = (await store.readWatermark(this.partition, this.#logNameOf(tier))) ?? 0;
-      if (isSame && index >= (storeSwitchOf(this.#state)?.index ?? Infinity)) return index;
+      if (isSame && index >= (this.#state.storeSwitch?.index ?? Infinity)) return index;
       throw this.#waitFor(`has not written to storage cluster "${clusterOf(tier)}" yet`);
     });
     return Math.min(...(await Promise.all(reads)));

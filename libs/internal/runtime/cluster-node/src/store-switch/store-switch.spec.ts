@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ControlState, encodeControl } from '@ringwatch/cluster';
-import { storePhaseOf, type AnyControlEntry } from '@ringwatch/cluster/internal';
+import type { AnyControlEntry } from '@ringwatch/cluster/internal';
 import { Fault, randomBelow, silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { controlEntry, PartitionState } from '@ringwatch/partition';
@@ -98,7 +98,7 @@ async function runModel(seed: number, Switch = StoreSwitch) {
   const pick = <T>(items: readonly T[]) => items[randomBelow(random, items.length)] as T;
   const cluster = new Cluster(Switch);
   let isFinalised = false;
-  while (storePhaseOf(cluster.state) === undefined) {
+  while (cluster.state.storePhase === undefined) {
     if (random.next() < 0.1) {
       isFinalised = true;
       await cluster.commit({ kind: 'version', version: 10 });
@@ -108,7 +108,7 @@ async function runModel(seed: number, Switch = StoreSwitch) {
     }
     const ready = [...cluster.brokers.values()].filter(({ hasCaughtUp }) => hasCaughtUp);
     const agree = ['one', 'two'].some((name) => ready.filter(({ redis }) => redis === name).length === 3);
-    expect(storePhaseOf(cluster.state), 'the switch').toBe(agree && isFinalised ? 'both' : undefined);
+    expect(cluster.state.storePhase, 'the switch').toBe(agree && isFinalised ? 'both' : undefined);
   }
   for (const phase of ['both', 'moved', 'redis'] as const) {
     await cluster.commit({ kind: 'store', phase });
@@ -124,7 +124,7 @@ async function runModel(seed: number, Switch = StoreSwitch) {
 
 test.each(SEEDS)('each phase begins exactly when its conditions hold, seed %i', async (seed) => {
   const { state, brokers } = await runModel(seed);
-  expect(storePhaseOf(new ControlState(state.snapshot()))).toBe('redis');
+  expect(new ControlState(state.snapshot()).storePhase).toBe('redis');
   expect(brokers.get('a')?.own.describe()).toBeUndefined();
 });
 

@@ -9,11 +9,10 @@
  * Tested by store-switch.spec.ts.
  */
 import type { ControlState } from '@ringwatch/cluster';
-import { storePhaseOf, type StoreEntry, type StorePhase } from '@ringwatch/cluster/internal';
+import type { StoreEntry, StorePhase } from '@ringwatch/cluster/internal';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { PartitionState, StoreIdentity } from '@ringwatch/partition';
-import { storeSwitchOf } from '@ringwatch/partition/internal';
 import { redisRequired, type StoreRecord } from './store-record.ts';
 import { findRedisObstacle, findSwitchObstacle, type RedisReport } from './switch-obstacles.ts';
 
@@ -118,7 +117,7 @@ export class StoreSwitch {
   checkLog(state: PartitionState): void {
     const { readsEmbedded, embeddedFault, cutOver, control, onFatal, logger } = this.options;
     const hasEmbedded = readsEmbedded() || embeddedFault !== undefined;
-    if (!hasEmbedded || this.#isStale || this.#committed !== undefined || storeSwitchOf(state) !== undefined)
+    if (!hasEmbedded || this.#isStale || this.#committed !== undefined || state.storeSwitch !== undefined)
       return;
     const hasLayouts = hasFeature(control.state.clusterVersion, 'packedHistory');
     const isLedLocally = hasLayouts && state.settings.storage?.layout === undefined;
@@ -145,7 +144,7 @@ export class StoreSwitch {
   }
 
   get #committed(): StorePhase | undefined {
-    return storePhaseOf(this.options.control.state);
+    return this.options.control.state.storePhase;
   }
 
   get #lacksRedis(): boolean {

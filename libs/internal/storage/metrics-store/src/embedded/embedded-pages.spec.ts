@@ -18,7 +18,6 @@ import {
 import { EmbeddedPartitions } from './embedded-partitions.ts';
 import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
 import { EmbeddedStore } from './embedded-store.ts';
-import { partsOf, tablesOf } from './store-parts.ts';
 import { importPartitions } from './import-partitions.ts';
 
 const parent = await mkdtemp(join(tmpdir(), 'ringwatch-pages-'));
@@ -40,8 +39,7 @@ async function open(options: Partial<EmbeddedStoreOptions> = {}) {
   const clock = new SetClock();
   const store = await EmbeddedStore.open({ folder: await newFolder(), clock, ...options });
   onTestFinished(() => store.close());
-  const table = (name: string) =>
-    partsOf(store).database.root.openDB<Buffer, Key>({ name, encoding: 'binary' });
+  const table = (name: string) => store.parts.database.root.openDB<Buffer, Key>({ name, encoding: 'binary' });
   const counts = () =>
     ['pages', 'page-schemas', 'page-hosts', 'page-tasks'].map((name) => table(name).getKeysCount());
   return { store, clock, table, counts };
@@ -140,10 +138,10 @@ describe('pages in the embedded store', { timeout: 60_000 }, () => {
     const partitions = new EmbeddedPartitions(store, { partitionOf, spareBytes: async () => Infinity });
     onTestFinished(() => partitions.stop());
     expect(partitions.bytesOf(0)).toBeGreaterThan(10 * partitions.bytesOf(1));
-    const { root } = partsOf(store).database;
+    const { root } = store.parts.database;
     await partitions.drop(0);
     await partitions.maintain();
-    expect(partsOf(store).database.root).not.toBe(root);
+    expect(store.parts.database.root).not.toBe(root);
     expect(await store.pageHostIds(0, 10)).toEqual(['b']);
     expect(await pointsOf(store, 'b', T)).toEqual(before);
   });
@@ -171,7 +169,7 @@ test('rollups outlive their samples, are part of a merged snapshot, and last 400
   const source = await EmbeddedStore.open({ folder: from, clock });
   await source.writeSamples([scrapesOf('a', 9, 0, 40), scrapesOf('b', 9, 0, 40)], FOR_A_DAY);
   for (const hostId of ['a', 'b'])
-    await tablesOf(source).sampleRollups.build(hostId, {
+    await source.parts.tables.sampleRollups.build(hostId, {
       startMs: 0,
       endMs: T + WINDOW_MS,
       retentionMs: FOR_A_DAY.retentionMs(),
@@ -180,7 +178,7 @@ test('rollups outlive their samples, are part of a merged snapshot, and last 400
   await importPartitions({ from, to, partitions: [0], partitionOf });
   const store = await EmbeddedStore.open({ folder: to, clock });
   onTestFinished(() => store.close());
-  const { pages, rollupPages, sampleRollups } = tablesOf(store);
+  const { pages, rollupPages, sampleRollups } = store.parts.tables;
   nowMs += 399 * 86_400_000;
   await store.sweep();
   expect([pages.hostIds(), rollupPages.hostIds()]).toEqual([[], ['a']]);

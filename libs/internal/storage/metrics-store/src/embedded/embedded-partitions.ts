@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { EmbeddedStore } from './embedded-store.ts';
-import { partsOf, type StoreParts } from './store-parts.ts';
+import type { StoreParts } from './store-parts.ts';
 import { holdExpiredSamples } from './eviction.ts';
 import {
   digestOf,
@@ -51,7 +51,7 @@ export class EmbeddedPartitions {
 
   /** Create it before any replica opens, and stop it before the store closes. */
   constructor(store: EmbeddedStore, { partitionOf, spareBytes }: EmbeddedPartitionsOptions) {
-    const parts = partsOf(store);
+    const parts = store.parts;
     const { database, tables } = parts;
     this.#parts = parts;
     this.#partitionOf = partitionOf;

@@ -33,7 +33,7 @@ import type { RootDatabase } from 'lmdb';
 import type { ChunkTree } from './chunk-tree.ts';
 import type { EmbeddedDatabase } from './embedded-database.ts';
 import type { RetentionState } from './retention-state.ts';
-import { openParts, partsOf } from './store-parts.ts';
+import { openParts, type StoreParts } from './store-parts.ts';
 import { evictOldest, sweepPages } from './eviction.ts';
 import { afterReports, encodeHost, finderOf, type HostEntry, type KnownHost } from './known-host.ts';
 import { checkLmdbFile } from './lmdb-file.ts';
@@ -84,6 +84,8 @@ export class EmbeddedStore implements MetricsStore {
   readonly kind = 'embedded';
   /** See {@link EmbeddedStoreOptions.windowSeconds}. */
   readonly windowSeconds: number;
+  /** @internal */
+  readonly parts: StoreParts;
   readonly #database: EmbeddedDatabase;
   readonly #tables: WindowTables;
   readonly #retention: RetentionState;
@@ -102,7 +104,8 @@ export class EmbeddedStore implements MetricsStore {
   #maintaining: Promise<void> = Promise.resolve();
 
   private constructor(options: EmbeddedStoreOptions, identity: string, root: RootDatabase<string, string>) {
-    const { database, tables, retention } = openParts(this, options, root);
+    this.parts = openParts(options, root);
+    const { database, tables, retention } = this.parts;
     const { clock, logger } = database;
     this.#database = database;
     this.#tables = tables;
@@ -350,7 +353,7 @@ export class EmbeddedStore implements MetricsStore {
 
   /** Drops the oldest windows while the store exceeds its size limit. Safe to call concurrently. */
   async makeRoom(): Promise<void> {
-    while (!this.#closed && (await evictOldest(partsOf(this))));
+    while (!this.#closed && (await evictOldest(this.parts)));
   }
 
   /** Migrates the raw reports of an earlier release to packed history, with the history retention. */

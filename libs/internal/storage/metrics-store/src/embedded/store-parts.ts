@@ -1,4 +1,4 @@
-/** The internals of an `EmbeddedStore`. They are not its members, which would make them public API. */
+/** The internals of an `EmbeddedStore`, which its maintenance jobs share. */
 import { EmbeddedDatabase, type Root } from './embedded-database.ts';
 import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
 import { RetentionState } from './retention-state.ts';
@@ -10,26 +10,9 @@ export interface StoreParts {
   readonly retention: RetentionState;
 }
 
-interface Store {
-  readonly kind: 'embedded';
-}
-
-const PARTS = new WeakMap<Store, StoreParts>();
-
-/** Opens the parts of a new store, and registers them for {@link partsOf}. */
-export function openParts(store: Store, options: EmbeddedStoreOptions, root: Root): StoreParts {
+export function openParts(options: EmbeddedStoreOptions, root: Root): StoreParts {
   const database = new EmbeddedDatabase(options, root);
   const tables = new WindowTables(database);
   const retention = new RetentionState(database, tables, options.bytesMax ?? Infinity);
-  const parts = { database, tables, retention };
-  PARTS.set(store, parts);
-  return parts;
-}
-
-export function partsOf(store: Store): StoreParts {
-  return PARTS.get(store) as StoreParts;
-}
-
-export function tablesOf(store: Store): WindowTables {
-  return partsOf(store).tables;
+  return { database, tables, retention };
 }

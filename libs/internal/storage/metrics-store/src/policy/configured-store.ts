@@ -3,7 +3,7 @@
  * address or switches to its standby, the underlying store is replaced. The new store has a different
  * identity, so the retained log is flushed to it again, and queries report older data as a gap.
  */
-import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { assert, Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, packedTierOf } from '@ringwatch/partition';
 import { formatRedisUrl, parseRedisUrl, withCredentials, type ServerInfo } from '@ringwatch/redis-client';
@@ -21,10 +21,10 @@ import {
   type WriteOptions,
   type WriteOutcome,
 } from '../index.ts';
-import { MoveDestination } from '../redis/move-destination.ts';
+import type { MoveDestination } from '../redis/move-destination.ts';
 import type { SettledWindows } from '../redis/settled-windows.ts';
 import type { ClusterSettings, StorageCluster } from './ports.ts';
-import { lifetimesOf, type StoredLifetimes } from '../retention/stored-lifetimes.ts';
+import type { StoredLifetimes } from '../retention/stored-lifetimes.ts';
 
 export interface ConfiguredStoreOptions {
   /** Key of the cluster's document in the family `storage-clusters`. */
@@ -120,11 +120,13 @@ export class ConfiguredStore implements MetricsStore {
 
   /** Only the raw tier has it. */
   get destination(): MoveDestination {
-    return new MoveDestination(this.#open);
+    const store = this.#open;
+    assert(store instanceof RedisStore, 'the destination of a move is the raw tier of a Redis');
+    return store.destination;
   }
 
   get lifetimes(): StoredLifetimes {
-    return lifetimesOf(this.#open);
+    return this.#open.lifetimes;
   }
 
   async pageHostIds(offset: number, limit: number): Promise<string[]> {

@@ -5,7 +5,6 @@ import { Semaphore } from '@ringwatch/kernel';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { packedPlaceOf } from '@ringwatch/partition';
 import { expect, onTestFinished, test } from 'vitest';
-import { partsOf } from '../embedded/store-parts.ts';
 import { EmbeddedStore } from '../index.ts';
 import { FOR_A_DAY, scrapesOf, SetClock } from '../page-store.suite.ts';
 import type { PartitionTarget } from './ports.ts';
@@ -85,7 +84,7 @@ test('a corrupt page is logged, and an intact page is not', async () => {
   expect((await target.samples?.pages('a', EVERYTHING))?.pages).toHaveLength(1);
   expect(lines).toEqual([]);
 
-  const table = partsOf(store).database.root.openDB({ name: 'pages', encoding: 'binary' });
+  const table = store.parts.database.root.openDB({ name: 'pages', encoding: 'binary' });
   for (const lastSlice of Array.from(table.getKeys({ reverse: true, limit: 1 }))) table.removeSync(lastSlice);
   expect((await target.samples?.pages('a', EVERYTHING))?.pages).toEqual([]);
   expect(lines).toMatchObject([

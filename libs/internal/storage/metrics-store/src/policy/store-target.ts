@@ -3,7 +3,6 @@ import { assert, Semaphore } from '@ringwatch/kernel';
 import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { RollupStore, SampleRollups } from '@ringwatch/samples/internal';
 import { deleteEmbeddedSeries } from '../deletion/embedded-step.ts';
-import { tablesOf } from '../embedded/store-parts.ts';
 import { MARKS } from '../embedded/partition-drops.ts';
 import type { PartitionFence } from '../embedded/partition-fences.ts';
 import { EmbeddedStore } from '../index.ts';
@@ -99,7 +98,7 @@ function seriesDeletionOf(
     const step = { tombstones, options, invalidate };
     const deleteWindows = (): Promise<void> =>
       store instanceof EmbeddedStore
-        ? deleteEmbeddedSeries(tablesOf(store), partition, step)
+        ? deleteEmbeddedSeries(store.parts.tables, partition, step)
         : store.deleteSeries(step);
     const run = (): Promise<void> => fence.run(() => deleteSealed(tombstones, deleteWindows));
     return tombstones.every(({ origin }) => origin === 'imported') ? run() : summarySlots.run(run);
@@ -108,7 +107,7 @@ function seriesDeletionOf(
 
 /** Returns the rollups of imported series, or undefined for a store that has none. */
 export function rollupStoreOf(store: object): RollupStore | undefined {
-  if (store instanceof EmbeddedStore) return tablesOf(store).sampleRollups;
+  if (store instanceof EmbeddedStore) return store.parts.tables.sampleRollups;
   return 'sampleRollups' in store ? (store.sampleRollups as RollupStore) : undefined;
 }
 
@@ -133,7 +132,7 @@ function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): Require
 export function targetOf({ store, slots }: OpenTier, scope: TargetScope): PartitionTarget {
   const isEmbedded = store instanceof EmbeddedStore;
   assert(isEmbedded || store instanceof ConfiguredStore, 'any other store uses windowTarget or rawTarget');
-  const fence = isEmbedded ? tablesOf(store).fences.of(scope.partition) : NO_FENCE;
+  const fence = isEmbedded ? store.parts.tables.fences.of(scope.partition) : NO_FENCE;
   const marks = isEmbedded ? embeddedMarks(store, scope, fence) : redisMarks(store, scope);
   const tier = { ...scope, slots, marks, id: isEmbedded ? store.kind : store.name };
   if (!isEmbedded && !store.isPacked) {

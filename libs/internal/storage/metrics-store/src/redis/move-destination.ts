@@ -29,19 +29,10 @@ export interface ReceiptOwner {
   readonly count: number;
 }
 
-const links = new WeakMap<object, RedisLink>();
-
-export function registerDestination(store: object, link: RedisLink): void {
-  links.set(store, link);
-}
-
 export class MoveDestination {
   readonly #link: RedisLink;
 
-  /** @param store a `RedisStore`. */
-  constructor(store: object) {
-    const link = links.get(store);
-    assert(link !== undefined, 'the destination of a move is the raw tier of a Redis');
+  constructor(link: RedisLink) {
     this.#link = link;
   }
 

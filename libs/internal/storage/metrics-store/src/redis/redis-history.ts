@@ -46,7 +46,7 @@ import type { SettledWindows } from './settled-windows.ts';
 import { Summaries } from '../summaries/summaries.ts';
 import type { SummaryValues } from '../summaries/summary-values.ts';
 import { PackedLifetimes } from '../retention/redis-lifetimes.ts';
-import { registerLifetimes } from '../retention/stored-lifetimes.ts';
+import type { StoredLifetimes } from '../retention/stored-lifetimes.ts';
 
 export interface RedisHistoryOptions extends RedisLinkOptions {
   /** The window width in seconds. All writers must use the same value. Default 600. */
@@ -90,6 +90,8 @@ export class RedisHistory implements MetricsStore {
 
   /** Access to the encoded summaries and rollups. */
   readonly summaryValues: SummaryValues;
+  /** @internal */
+  readonly lifetimes: StoredLifetimes;
 
   /** @param windowSeconds see {@link RedisHistoryOptions}. */
   constructor(
@@ -108,7 +110,7 @@ export class RedisHistory implements MetricsStore {
       summaries: this.summaryValues,
       windowsOf: (hostId: string, start: number, end: number) => this.#windowsOf(hostId, start, end),
     };
-    registerLifetimes(this, new PackedLifetimes(link, this.#tier, windowSeconds));
+    this.lifetimes = new PackedLifetimes(link, this.#tier, windowSeconds);
   }
 
   /** Connects automatically. @throws {Fault} `invalid_argument` for an invalid URL. */

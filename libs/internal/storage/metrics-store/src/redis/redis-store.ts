@@ -43,11 +43,11 @@ import {
 } from '../metrics-store.ts';
 import { ignoreWrongType, RedisHosts } from './redis-hosts.ts';
 import { RedisLink, type RedisLinkOptions } from './redis-link.ts';
-import { registerDestination } from './move-destination.ts';
+import { MoveDestination } from './move-destination.ts';
 import { ReportCodec, type CodecName } from './report-codec.ts';
 import { ReportReader } from './report-reader.ts';
 import { RawLifetimes } from '../retention/redis-lifetimes.ts';
-import { registerLifetimes } from '../retention/stored-lifetimes.ts';
+import type { StoredLifetimes } from '../retention/stored-lifetimes.ts';
 
 export interface RedisStoreOptions extends RedisLinkOptions {
   /** The codec for writes. Reads accept both codecs. Default `json`. */
@@ -73,6 +73,10 @@ interface HostGroup {
 
 export class RedisStore implements MetricsStore {
   readonly kind = 'redis';
+  /** @internal */
+  readonly destination: MoveDestination;
+  /** @internal */
+  readonly lifetimes: StoredLifetimes;
   readonly #link: RedisLink;
   readonly #hosts: RedisHosts;
   readonly #codec: ReportCodec;
@@ -87,8 +91,8 @@ export class RedisStore implements MetricsStore {
     this.#codec = new ReportCodec(typeof codec === 'string' ? () => codec : codec, schemas);
     this.#hosts = new RedisHosts(this.#link, this.#codec);
     this.#reader = new ReportReader(client, this.#codec);
-    registerDestination(this, this.#link);
-    registerLifetimes(this, new RawLifetimes(this.#link));
+    this.destination = new MoveDestination(this.#link);
+    this.lifetimes = new RawLifetimes(this.#link);
   }
 
   /** Resolves once connected. @throws {Fault} as `RedisClient.ready`. */

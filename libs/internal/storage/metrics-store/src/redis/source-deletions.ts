@@ -5,7 +5,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Fault } from '@ringwatch/kernel';
 import type { StoreIdentity } from '../metrics-store.ts';
-import { MoveDestination } from './move-destination.ts';
 import type { RedisStore } from './redis-store.ts';
 
 export class SourceDeletions {
@@ -13,7 +12,7 @@ export class SourceDeletions {
 
   /** @param identity of the destination, from before the first copy. */
   constructor(
-    private readonly destination: RedisStore,
+    private readonly store: RedisStore,
     private readonly identity: StoreIdentity,
   ) {}
 
@@ -24,14 +23,14 @@ export class SourceDeletions {
   async flush(): Promise<void> {
     const deletions = this.#pending.splice(0);
     if (deletions.length === 0) return;
-    await new MoveDestination(this.destination).awaitReplicas();
+    await this.store.destination.awaitReplicas();
     await this.checkIdentity();
     for (const deletion of deletions) await deletion();
   }
 
   /** @throws {Fault} `unavailable` if the destination may have lost copies. */
   async checkIdentity(): Promise<void> {
-    if (isDeepStrictEqual(await this.destination.identity(true), this.identity)) return;
+    if (isDeepStrictEqual(await this.store.identity(true), this.identity)) return;
     throw new Fault(
       'unavailable',
       'the destination failed over, restarted or was emptied during the move; ' +

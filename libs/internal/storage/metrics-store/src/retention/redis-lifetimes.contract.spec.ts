@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { startRedis, testServer, type Server } from '../../../../../../tools/services/index.mjs';
 import { redisPageStore, scrapesOf, SetClock, T } from '../page-store.suite.ts';
 import { RedisStore } from '../redis/redis-store.ts';
-import { isStoreFull, lifetimesOf } from './stored-lifetimes.ts';
+import { isStoreFull } from './stored-lifetimes.ts';
 
 const REPORT = {
   hostId: 'a',
@@ -39,7 +39,7 @@ async function open() {
   await packed.writeSamples([scrapesOf('a', 1, 0, 1)], options);
   const apply = async (days: number) => {
     const change = { minMs: days * DAY_MS, maxMs: days * DAY_MS, end: nowMs / 1_000 };
-    for (const store of [raw, packed]) await lifetimesOf(store).change('a', change);
+    for (const store of [raw, packed]) await store.lifetimes.change('a', change);
   };
   /** By the kind of key. */
   const daysLeft = async () => {
@@ -54,7 +54,7 @@ async function open() {
 describe.runIf(testServer('redis').available)('an applied retention in Redis', { timeout: 120_000 }, () => {
   test('a longer one extends the data, and every key that is needed to read it', async () => {
     const { raw, apply, daysLeft } = await open();
-    expect(await lifetimesOf(raw).list('a', T)).toMatchObject([{ firstMs: T, lastMs: T }]);
+    expect(await raw.lifetimes.list('a', T)).toMatchObject([{ firstMs: T, lastMs: T }]);
     await apply(100);
     const indexes = { 'report-index': 95, 'page-schema': 95, schema: 101, host: 101 };
     expect(await daysLeft()).toMatchObject({ report: 95, chunk: 95, pages: 95, ...indexes });

@@ -2,7 +2,7 @@
  * Reads and changes the retention of stored data. Every change is idempotent and replaces a value only
  * if it is unchanged, so it may run beside writes, merges and deletions. A corrupt value keeps its retention.
  */
-import { assert, Fault, toFault } from '@ringwatch/kernel';
+import { Fault, toFault } from '@ringwatch/kernel';
 import { declaredLifetime, withChunkLifetime } from '@ringwatch/metrics/internal';
 import { clampLifetime, type RetentionBounds, type RetentionField } from '@ringwatch/partition/internal';
 
@@ -26,19 +26,6 @@ export interface StoredLifetimes {
   /** Describes the host's windows that begin before `end`, in Unix seconds. */
   list(hostId: string, end: number): Promise<RetainedSpan[]>;
   change(hostId: string, change: LifetimeChange): Promise<void>;
-}
-
-const ofRedis = new WeakMap<object, StoredLifetimes>();
-
-/** Keeps the internal operations out of the public classes of the Redis stores. */
-export function registerLifetimes(store: object, lifetimes: StoredLifetimes): void {
-  ofRedis.set(store, lifetimes);
-}
-
-export function lifetimesOf(store: object): StoredLifetimes {
-  const lifetimes = ofRedis.get(store);
-  assert(lifetimes !== undefined, 'every Redis store registers its lifetimes');
-  return lifetimes;
 }
 
 /** Returns all chunks of a window with their new retention, or undefined if none changes. */

@@ -1,7 +1,6 @@
 /** Keeps a shortened retention from applying to data that was acknowledged earlier, but is unflushed. */
 import type { Clock } from '@ringwatch/kernel';
 import type { PartitionState } from '@ringwatch/partition';
-import { appliedRetentionsOf } from '@ringwatch/partition/internal';
 
 /** The periods of all hosts end at the same times. */
 const ANY_HOST = '*';
@@ -31,7 +30,7 @@ export function findFormerRetention(
   acceptedMs: number,
 ): FormerRetention | undefined {
   // An applied retention covers all earlier entries.
-  const sinceMs = Math.max(acceptedMs, appliedRetentionsOf(state).at(-1)?.timeMs ?? 0);
+  const sinceMs = Math.max(acceptedMs, state.appliedRetentions.at(-1)?.timeMs ?? 0);
   const nowMs = clock.nowMs();
   // Only a wrong clock ends a period in the future.
   const findPeriod = (hostId: string): Period | undefined =>

@@ -12,7 +12,6 @@ import {
   writeSnapshot,
   type PartitionSettings,
 } from '@ringwatch/partition';
-import { storeSwitchOf } from '@ringwatch/partition/internal';
 import { Mask } from '@ringwatch/partition/internal/tombstones';
 import { HostSamples, MemoryPages, readPage, type SampleSeries } from '@ringwatch/samples';
 import { loadReport, MemoryTarget } from '../fake.ts';
@@ -196,7 +195,7 @@ export class SwitchModel {
       else if (choice < 0.85) this.#packed.reports.isFailing = !this.#packed.reports.isFailing;
       else await this.#pass(randomBelow(this.#random, 20));
       const { state } = this.#leader.replica;
-      if (storeSwitchOf(state) !== undefined && !state.routes.isRouted(PACKED))
+      if (state.storeSwitch !== undefined && !state.routes.isRouted(PACKED))
         throw new Error('the routes have lost the packed tier');
       await this.#checkReports(false);
     }
@@ -253,7 +252,7 @@ export class SwitchModel {
     const { state } = broker.replica;
     const reader = new SnapshotReader();
     for (const part of writeSnapshot(state)) reader.push(part);
-    if (storeSwitchOf(reader.end())?.index !== storeSwitchOf(state)?.index)
+    if (reader.end().storeSwitch?.index !== state.storeSwitch?.index)
       throw new Error('the snapshot lacks the switch');
     this.#open(broker, new PartitionState(QUOTAS));
     await this.#clock.advance(1);

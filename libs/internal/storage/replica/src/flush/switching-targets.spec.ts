@@ -42,7 +42,7 @@ test.each([
   [
     'lets a lagging broker restore the local routes',
     'leader.ts',
-    'storeSwitchOf(state) !== undefined &&',
+    'state.storeSwitch !== undefined &&',
     'false &&',
     'the routes have lost the packed tier',
   ],

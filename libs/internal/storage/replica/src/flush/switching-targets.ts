@@ -9,7 +9,6 @@
  * Tested by switching-targets.spec.ts.
  */
 import { MAIN_CLUSTER, type AppliedEntry, type PartitionState } from '@ringwatch/partition';
-import { storeSwitchOf } from '@ringwatch/partition/internal';
 import type { Target } from '../target.ts';
 import { keepFirstValues } from './first-values.ts';
 import { RefusedReports } from './refused-reports.ts';
@@ -127,7 +126,7 @@ export class SwitchingTargets extends Targets {
   #openMirror(): void {
     const { state, clock, nowMs } = this.#options;
     const next = this.#next;
-    const switched = storeSwitchOf(state);
+    const switched = state.storeSwitch;
     if (next === undefined || switched === undefined || this.isShared || this.#mirror !== undefined) return;
     const others = (tier: string): Target => {
       const lostUntil = (): number => this.#mirror?.markOf(tier)?.lostUntil ?? 0;

@@ -23,7 +23,6 @@ import {
   clampEviction,
   compact,
   misdatedFromMs,
-  partsOf,
   recordEviction,
   type StoreParts,
 } from '@ringwatch/metrics-store/internal';
@@ -81,7 +80,7 @@ export class Maintenance {
 
   constructor(private readonly options: MaintenanceOptions) {
     const context: JobContext = { ...options, run: (job, bytes) => this.#run(job, bytes) };
-    this.#parts = partsOf(options.store);
+    this.#parts = options.store.parts;
     this.#scrubber = new Scrubber(context);
     this.#windowScrubber = new WindowScrubber(context, this.#parts, options.windows, options.retentionMs);
     this.#sealer = new Sealer(context, options.windows, (...corrupt) =>

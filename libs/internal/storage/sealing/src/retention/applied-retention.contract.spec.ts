@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { silentLogger } from '@ringwatch/kernel';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
-import { EmbeddedLifetimes, tablesOf } from '@ringwatch/metrics-store/internal';
+import { EmbeddedLifetimes } from '@ringwatch/metrics-store/internal';
 import { controlEntry } from '@ringwatch/partition';
 import { findRule, type RetentionEntry, type RetentionRules } from '@ringwatch/partition/internal';
 import { readPage } from '@ringwatch/samples';
@@ -61,7 +61,7 @@ class Model extends ReplicaGroup {
         logger: silentLogger,
         lifetimesOf: (tier) =>
           store instanceof EmbeddedStore
-            ? new EmbeddedLifetimes(tablesOf(store))
+            ? new EmbeddedLifetimes(store.parts.tables)
             : store.get(tier).store.lifetimes,
         replicaOf: () => (node === this.starting ? undefined : replica),
         inForce: () => this.rules,

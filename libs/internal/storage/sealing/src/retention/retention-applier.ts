@@ -12,12 +12,7 @@ import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
 import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { StoredLifetimes } from '@ringwatch/metrics-store/internal';
 import { MAIN_CLUSTER } from '@ringwatch/partition';
-import {
-  appliedRetentionsOf,
-  LATER_RULES_MAX,
-  type RetentionEntry,
-  type RetentionRules,
-} from '@ringwatch/partition/internal';
+import { LATER_RULES_MAX, type RetentionEntry, type RetentionRules } from '@ringwatch/partition/internal';
 import type { FlushMark } from '@ringwatch/replica';
 import type { RetentionReplica } from '../replica-ports.ts';
 import type { SealedHistory } from '../sealed-history.ts';
@@ -56,7 +51,7 @@ export class RetentionApplier implements RetentionPolicies {
 
   policyOf(partition: number): RetentionPolicy | undefined {
     const replica = this.options.replicaOf(partition);
-    const applied = replica && appliedRetentionsOf(replica.state).at(-1);
+    const applied = replica && replica.state.appliedRetentions.at(-1);
     return applied && { applied, inForce: this.options.inForce() };
   }
 

@@ -2,7 +2,6 @@
 import { QueryRequest } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
-import { partsOf } from '@ringwatch/metrics-store/internal';
 import { parse, parseSelector } from '@ringwatch/promql';
 import { HOUR_MS, RollupStore } from '@ringwatch/samples/internal';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -262,7 +261,7 @@ test.each(IS_FULL ? listStores() : listStores().slice(0, 1))(
 test('rollups also serve the samples that a full store has evicted', async () => {
   const { bench, at, hourly } = await open(undefined, FEW_REPORTS);
   const { series } = (await bench.query('queue', hourly)).result;
-  const { tables, retention } = partsOf(bench.history as EmbeddedStore);
+  const { tables, retention } = (bench.history as EmbeddedStore).parts;
   retention.keptSince = at(4.5) / 1_000;
   await tables.transactions.run(() => tables.pages.dropBefore(retention.keptSince, () => false));
   expect((await bench.query('queue', hourly)).result).toMatchObject({

@@ -8,7 +8,7 @@ import { blockViewOf } from '@ringwatch/history-blocks';
 import { Semaphore } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, RedisHistory } from '@ringwatch/metrics-store';
-import { deleteEmbeddedSeries, tablesOf } from '@ringwatch/metrics-store/internal';
+import { deleteEmbeddedSeries } from '@ringwatch/metrics-store/internal';
 import { formatLabels, type Series } from '@ringwatch/promql';
 import type { StorageTarget } from '@ringwatch/replica';
 import { SealedStore } from '@ringwatch/sealing';
@@ -157,7 +157,7 @@ export class RollupBench extends TypedBench {
 
   #methodsOf(store: EmbeddedStore | RedisHistory, partition: number): Partial<StorageTarget> {
     const summaries = store.summariesOf(partition, 'log');
-    const { sampleRollups } = store instanceof EmbeddedStore ? tablesOf(store) : store;
+    const { sampleRollups } = store instanceof EmbeddedStore ? store.parts.tables : store;
     sampleRollups.build = this.#tracked(sampleRollups.build.bind(sampleRollups));
     summaries.make = this.#tracked(summaries.make.bind(summaries));
     summaries.makeHour = this.#tracked(summaries.makeHour.bind(summaries));
@@ -181,7 +181,7 @@ export class RollupBench extends TypedBench {
         const invalidate = (windows: readonly number[]) => summaries.changedAt(windows);
         const step = { tombstones, options: { retentionMs }, invalidate };
         return store instanceof EmbeddedStore
-          ? deleteEmbeddedSeries(tablesOf(store), partition, step)
+          ? deleteEmbeddedSeries(store.parts.tables, partition, step)
           : store.deleteSeries(step);
       }),
       range: this.#tracked(store.range.bind(store)),

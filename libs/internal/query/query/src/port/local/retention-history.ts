@@ -1,6 +1,6 @@
 /** The retention settings that a broker has had, so that queries know what expired under earlier settings. */
 import { compileGlob } from '@ringwatch/kernel';
-import { appliedRetentionsOf, findRule, type RetentionRules } from '@ringwatch/partition/internal';
+import { findRule, type RetentionRules } from '@ringwatch/partition/internal';
 import type { ReplicaView } from '@ringwatch/replica/internal';
 import { findExpiredRange, replaceRetention, type PastRetention } from '../../model/expiry.ts';
 
@@ -87,7 +87,7 @@ export class RetentionHistory {
     if (epoch?.restore === undefined) return past;
     const { backupMs, startedMs } = epoch.restore;
     const keptMs = epoch.rules.find((rule) => this.#matches(rule, hostId))?.keptMs ?? 0;
-    const isShortenedAgain = appliedRetentionsOf(replica.state).some(
+    const isShortenedAgain = replica.state.appliedRetentions.some(
       ({ rules, timeMs }) => timeMs >= startedMs && findAppliedMs(rules, hostId) < keptMs,
     );
     if (isShortenedAgain) return past;
@@ -104,7 +104,7 @@ export class RetentionHistory {
   /** Considers only the applications up to `asOfMs`. */
   #storedAt({ state, targets }: ReplicaView, hostId: string, asOfMs: number): PastRetention[] {
     let past = this.pastOf(hostId);
-    for (const { rules, timeMs, done } of past.length === 0 ? [] : appliedRetentionsOf(state)) {
+    for (const { rules, timeMs, done } of past.length === 0 ? [] : state.appliedRetentions) {
       if (timeMs > asOfMs) break;
       const retentionMs = findAppliedMs(rules, hostId);
       // Redis expires a key until the key has its longer retention.

@@ -1,6 +1,6 @@
 /** The read `partitions`, which returns the status of one replica of each partition. */
 import type { MetricMetadata } from '@ringwatch/samples';
-import { appliedRetentionsOf, type AppliedRetention } from '@ringwatch/partition/internal';
+import type { AppliedRetention } from '@ringwatch/partition/internal';
 import type { SeriesDeletionRecord } from '@ringwatch/partition/internal/tombstones';
 import type { PartitionStatus, StatusBatch, StatusRequest } from '../status-batch.ts';
 import type { LocalRead } from './local-read.ts';
@@ -19,7 +19,7 @@ export async function* readStatuses(request: StatusRequest, read: LocalRead): As
       lostUntil: flush.lostUntil,
       deletions: request.needsDeletions === true ? state.deletions : undefined,
       ...(request.needsDeletions === true && { seriesDeletions: state.seriesDeletions.records }),
-      ...(request.needsDeletions === true && { retentions: appliedRetentionsOf(state).map(toAuditRecord) }),
+      ...(request.needsDeletions === true && { retentions: state.appliedRetentions.map(toAuditRecord) }),
     });
   }
   const { metadataOf } = request;
