@@ -9,9 +9,8 @@ import { packValues, schemaOf, type Selection } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
 import { DEFAULT_QUERY_LIMITS, LocalReader, Monitor } from '@ringwatch/query';
 import { EntryCache, type Missing } from '@ringwatch/replica';
-import { MemoryTarget } from '@ringwatch/replica/fake';
 import { SeriesBudget, PartitionReplica } from '@ringwatch/replica/internal';
-import { adaptTarget, MemoryLog } from '@ringwatch/replica/internal/fake';
+import { FakeTarget, MemoryLog } from '@ringwatch/replica/internal/fake';
 import { HostAdmin } from './query/host-admin.ts';
 import { SettingsHolder } from './settings.ts';
 
@@ -37,7 +36,7 @@ export class FakeServices {
       logger: silentLogger,
       state: new PartitionState(quotas),
       log,
-      target: adaptTarget(new MemoryTarget()),
+      target: new FakeTarget(),
       cache: new EntryCache(),
       defer: (run) => void clock.after(0, run),
       settings: () => quotas,

@@ -11,12 +11,7 @@ import {
 import { MAIN_STORAGE_KEY, type BucketDocument } from '@ringwatch/config-store';
 import type { Fault, Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import {
-  ReadFailureLog,
-  targetOf,
-  type PartitionTarget,
-  type StorageClusters,
-} from '@ringwatch/metrics-store/internal';
+import { ReadFailureLog, targetOf, type StorageClusters } from '@ringwatch/metrics-store/internal';
 import type { PartitionReplica, Target } from '@ringwatch/replica/internal';
 import {
   openSharedHistory,
@@ -98,7 +93,7 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
   await options.clockGuard.checkStore(() => (next ?? first).sealed?.findEndMs());
   const { history: blocks, buckets, shared } = openBuckets(first.sealed ?? clusters, next?.clusters, context);
   const readFailures = new ReadFailureLog(logger, systemClock, onCorrupt);
-  const observe = (target: PartitionTarget): Target =>
+  const observe = (target: Target): Target =>
     storageMetrics.observe({ ...readFailures.observe(target), trailMs: config.trimDelayMs });
   const targetAt = (partition: number, tier: string = MAIN_STORAGE_KEY): Target =>
     observe(current().targetOf({ ...scope, partition }, tier, blocks));

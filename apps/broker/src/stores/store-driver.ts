@@ -1,12 +1,8 @@
 /** The interface between the broker and one kind of store (docs/internals/write-path.md). */
 import type { Clock, Fault, Logger } from '@ringwatch/kernel';
 import type { MetricsStore } from '@ringwatch/metrics-store';
-import type {
-  PartitionTarget,
-  StorageClusters,
-  StoredLifetimes,
-  TargetScope,
-} from '@ringwatch/metrics-store/internal';
+import type { StorageClusters, StoredLifetimes, TargetScope } from '@ringwatch/metrics-store/internal';
+import type { Target } from '@ringwatch/replica/internal';
 import type { SealedHistory, SealedStore } from '@ringwatch/sealing';
 import type { BrokerConfig } from '../config.ts';
 import type { SettingsHolder } from '../settings.ts';
@@ -31,7 +27,7 @@ export interface StoreBackend {
   /** Only the embedded store has local history blocks. */
   readonly sealed?: SealedStore | undefined;
   /** Returns a partition's target. A store without storage clusters has one tier. */
-  readonly targetOf: (scope: TargetScope, tier: string, blocks: SealedHistory) => PartitionTarget;
+  readonly targetOf: (scope: TargetScope, tier: string, blocks: SealedHistory) => Target;
   /** Used only when an operator applies a retention to stored data. */
   readonly lifetimesOf: (tier: string) => StoredLifetimes;
   readonly close: () => Promise<void>;

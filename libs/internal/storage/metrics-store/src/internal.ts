@@ -12,7 +12,7 @@ export { importPartitions } from './embedded/import-partitions.ts';
 export { checkLmdbFile } from './embedded/lmdb-file.ts';
 export { hasRawReports } from './embedded/legacy/raw-reports.ts';
 export { storageClusterUrl } from './policy/configured-store.ts';
-export type { FormerCluster, PartitionTarget } from './policy/ports.ts';
+export type { FormerCluster } from './policy/ports.ts';
 export { ReadFailureLog } from './policy/read-failure-log.ts';
 export { StorageClusters } from './policy/storage-clusters.ts';
 export { adoptMarks, rollupStoreOf, targetOf, WRITES_MAX, type TargetScope } from './policy/store-target.ts';

@@ -1,14 +1,12 @@
 /**
  * Test fakes of a replica's ports: a log that commits immediately, and a store that can fail or be replaced.
  */
-import { Fault } from '@ringwatch/kernel';
 import { FakeClock, MemoryLogger, SeededRandom, settle } from '@ringwatch/kernel/fake';
-import { Block, encodeBlock, packValues, sameReport, schemaOf, type Report } from '@ringwatch/metrics';
+import { Block, encodeBlock, packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
 import { EntryCache } from './log/entry-cache.ts';
 import type { FeedEvent } from './read/feed.ts';
-import type { StoredRange, StoreOutcome } from './ports.ts';
-import type { StorageTarget } from './legacy/storage-target.ts';
+import { MemoryTarget } from './fake-target.ts';
 import { Replica, type ReplicaOptions } from './legacy/replica.ts';
 import { MemoryLog } from './log/memory-log.ts';
 
@@ -17,58 +15,7 @@ export class MemoryReplicaLog extends MemoryLog {
   declare replica: Replica | undefined;
 }
 
-/** An in-memory shared store. */
-export class MemoryTarget implements StorageTarget {
-  readonly id = 'memory';
-  readonly scope = 'shared';
-  readonly retentionMs = (): number => 900_000;
-  readonly written: Report[] = [];
-  server = 'first';
-  data = 'first';
-  isFailing = false;
-
-  async write(reports: readonly Report[]): Promise<StoreOutcome[]> {
-    this.#check();
-    return reports.map((report) => {
-      const known = this.#find(report.hostId, report.timestamp);
-      if (known !== undefined) return sameReport(known, report) ? 'duplicate' : { kept: known };
-      this.written.push(report);
-      return 'written';
-    });
-  }
-
-  async forget(hostIds: readonly string[]): Promise<void> {
-    this.#check();
-    const kept = this.written.filter(({ hostId }) => !hostIds.includes(hostId));
-    this.written.splice(0, Infinity, ...kept);
-  }
-
-  async identity(): Promise<{ server: string; data: string }> {
-    this.#check();
-    return { server: this.server, data: this.data };
-  }
-
-  async point(hostId: string, timestamp: number): Promise<Report | undefined> {
-    this.#check();
-    return this.#find(hostId, timestamp);
-  }
-
-  async range(hostId: string, start: number, end: number, limit: number): Promise<StoredRange> {
-    this.#check();
-    const own = this.written.filter(
-      (one) => one.hostId === hostId && one.timestamp >= start && one.timestamp < end,
-    );
-    return { reports: own.toSorted((a, b) => a.timestamp - b.timestamp).slice(0, limit), unreadable: [] };
-  }
-
-  #find(hostId: string, timestamp: number): Report | undefined {
-    return this.written.find((report) => report.hostId === hostId && report.timestamp === timestamp);
-  }
-
-  #check(): void {
-    if (this.isFailing) throw new Fault('unavailable', 'the store does not answer');
-  }
-}
+export { MemoryTarget };
 
 const SETTINGS = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
 const RETAINED_MS = 60_000;

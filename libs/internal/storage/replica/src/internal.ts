@@ -8,8 +8,9 @@ export type {
   History,
   HistoryTarget,
   LocalMarks,
-  PackedPorts,
+  PackedTarget,
   SampleRollupStore,
+  SharedMarks,
   SummaryStore,
   Target,
 } from './target.ts';

@@ -201,6 +201,9 @@ export type HistoryTarget = TargetInfo & ReportReader & PackedPorts;
 /** One storage tier as one partition sees it. Only the code that builds or routes targets needs all ports. */
 export type Target = FlushTarget & HistoryTarget & (SharedMarks | LocalMarks);
 
+/** A target that has every port of packed history. */
+export type PackedTarget = Target & { readonly [Port in keyof PackedPorts]: NonNullable<PackedPorts[Port]> };
+
 /** A storage target that holds the history of some hosts, and its flush progress. */
 export interface History<T = HistoryTarget> {
   readonly target: T;

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MetricSelection, summaryOf, toPlain } from '@ringwatch/metrics';
-import { HostRollups } from '@ringwatch/replica/internal';
+import { HostRollups, type PackedTarget } from '@ringwatch/replica/internal';
 import { mergeSeries, readPage, type StoredPage } from '@ringwatch/samples';
 import { RollupPage } from '@ringwatch/samples/internal';
 import { expect, onTestFinished, test } from 'vitest';
@@ -20,10 +20,7 @@ import {
   NOW,
   openFixtureStore,
   ROWS_PER_HOUR,
-  type FixtureStore,
 } from './block-fixture.suite.ts';
-
-type Target = FixtureStore['target'];
 
 const ALL_HOURS = [EXPIRED_DAY, KEPT_DAY].flatMap((day) =>
   Array.from({ length: HOURS }, (_, hour) => ({
@@ -42,7 +39,7 @@ async function open(prepare: (folder: string) => void) {
   return opened;
 }
 
-async function readPages(source: Pick<Target['sampleRollups'], 'pages'>, hostId: string) {
+async function readPages(source: Pick<PackedTarget['sampleRollups'], 'pages'>, hostId: string) {
   const pages: StoredPage[] = [];
   for (let start: number | undefined = 0; start !== undefined;) {
     const part = await source.pages(hostId, { start, end: NOW });
@@ -53,7 +50,7 @@ async function readPages(source: Pick<Target['sampleRollups'], 'pages'>, hostId:
   return pages;
 }
 
-async function expectRawHistory(target: Target, hostId: string) {
+async function expectRawHistory(target: PackedTarget, hostId: string) {
   const { reports, unreadable } = await target.range(hostId, 0, NOW, Infinity);
   expect(unreadable).toEqual([]);
   expect(reports.map(toPlain)).toEqual(createReports(hostId, KEPT_DAY).map(toPlain));
@@ -64,7 +61,7 @@ async function expectRawHistory(target: Target, hostId: string) {
     expect(mergeSeries(parts.filter(({ key }) => key === series.key))).toEqual(series);
 }
 
-async function expectHours(target: Target, hostId: string) {
+async function expectHours(target: PackedTarget, hostId: string) {
   const summaries = await target.summaries.hours(hostId, EXPIRED_DAY, NOW, new MetricSelection([]));
   expect(summaries).toEqual(
     ALL_HOURS.map(({ day, start, rows }) => ({

@@ -2,10 +2,10 @@
 import type { Tombstone } from '@ringwatch/history-blocks';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { MetricSelection, packValues, schemaOf, STATS, valueAt, type Report } from '@ringwatch/metrics';
+import type { PackedTarget } from '@ringwatch/replica/internal';
 import { mergeSeries, readPage, type HostSeries, type StoredPage } from '@ringwatch/samples';
 import { mergeRollups, RollupPage } from '@ringwatch/samples/internal';
 import { expect } from 'vitest';
-import type { PackedTarget } from './target/host-blocks.ts';
 
 export const HOUR = 3_600;
 export const RETENTION = 96 * HOUR;

@@ -21,6 +21,7 @@ import {
   type RetentionState,
   type TargetScope,
 } from '@ringwatch/metrics-store/internal';
+import type { PackedTarget } from '@ringwatch/replica/internal';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { BlockTransfer } from './block-transfer.ts';
 import { EmbeddedWindows } from './embedded-windows.ts';
@@ -29,13 +30,11 @@ import { Maintenance } from './jobs/maintenance.ts';
 import { openCatalogues } from './open-catalogues.ts';
 import { SealedHistory } from './sealed-history.ts';
 import { BlockUploader } from './buckets/block-uploader.ts';
-import { sealedEndMs, type PackedTarget } from './target/host-blocks.ts';
+import { sealedEndMs } from './target/host-blocks.ts';
 import { withBlocks } from './target/sealed-target.ts';
 
 export const BLOCKS_FOLDER = 'blocks';
 const TICK_MS = 1_000;
-
-type PartitionTarget = ReturnType<typeof targetOf>;
 
 export interface SealedStoreOptions {
   readonly store: EmbeddedStore;
@@ -157,7 +156,7 @@ export class SealedStore {
   }
 
   /** As `targetOf` of the store, with the blocks. */
-  targetOf(slots: Semaphore, scope: TargetScope): PackedTarget & PartitionTarget {
+  targetOf(slots: Semaphore, scope: TargetScope): PackedTarget {
     const { history } = this;
     const { partition } = scope;
     const reports: TargetScope['reports'] = { range: (...request) => target.range(...request) };
@@ -178,7 +177,7 @@ export class SealedStore {
       viewBlocks,
       isSealing: () => this.isAllowed(),
     });
-    return target as PackedTarget & PartitionTarget;
+    return target;
   }
 
   #withBackpressure(windows: PackedTarget): PackedTarget {

@@ -81,12 +81,15 @@ class Model extends HistoryModel {
     await this.target.samples.write([samples], options);
   }
 
-  forget(hostId: string) {
-    return this.target.forget([hostId]);
+  async forget(hostId: string) {
+    await this.target.forget([hostId], { log: 'log', index: 1 }, await this.target.identity());
   }
 
   async applyTombstones(tombstones: readonly Tombstone[]) {
-    await this.target.deleteSeries(tombstones, { retentionMs: () => RETENTION * 1_000 });
+    await this.target.deleteSeries(tombstones, {
+      retentionMs: () => RETENTION * 1_000,
+      nowMs: this.now * 1_000,
+    });
   }
 
   check() {

@@ -25,7 +25,8 @@ for (const day of [fixture.EXPIRED_DAY, fixture.KEPT_DAY]) {
   await sealed.maintain();
   await sealed.maintain();
   if (sealed.problem !== undefined) throw sealed.problem;
-  if (day === fixture.KEPT_DAY) await target.forget([fixture.DELETED_HOST]);
+  if (day === fixture.KEPT_DAY)
+    await target.forget([fixture.DELETED_HOST], { log: 'log', index: 1 }, await target.identity());
   await store.close();
 }
 

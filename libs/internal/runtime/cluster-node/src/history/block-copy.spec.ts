@@ -177,7 +177,7 @@ test('a deleted folder of blocks is a gap, which a replica with only windows rep
 
 test('a copy of the store has the blocks and their tombstones, also without its catalogue', async () => {
   const own = await addSealed('own');
-  await own.target.forget(['b']);
+  await own.target.forget(['b'], { log: 'log', index: 1 }, await own.target.identity());
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-copy-'));
   await own.store.copyTo(folder);
   await own.mover.drop(PARTITION);

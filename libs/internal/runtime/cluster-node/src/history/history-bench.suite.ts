@@ -12,6 +12,7 @@ import { EmbeddedStore, type EmbeddedStoreOptions } from '@ringwatch/metrics-sto
 import { EmbeddedPartitions, targetOf } from '@ringwatch/metrics-store/internal';
 import { PartitionState, type HostRecord } from '@ringwatch/partition';
 import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
+import type { TargetWrite } from '@ringwatch/replica';
 import { SealedStore } from '@ringwatch/sealing';
 import { HistoryMover, type HistoryMoverOptions } from './history-mover.ts';
 import { framesOf } from './history-rpc.ts';
@@ -30,6 +31,10 @@ export type Entry =
 
 /** Hosts whose id begins with "other" are in partition 0. */
 const partitionOf = (hostId: string): number => (hostId.startsWith('other') ? 0 : PARTITION);
+
+export function writeOptions(): TargetWrite {
+  return { retentionMs: () => RETENTION_MS, nowMs: systemClock.nowMs() };
+}
 
 export class HistoryBench {
   readonly log: Entry[] = [];
@@ -214,11 +219,13 @@ export class BenchBroker {
     this.apply(Infinity);
     const { flushed } = this.flusher;
     for (const entry of this.bench.log.slice(flushed, flushed + count)) {
-      if ('deleted' in entry) await this.target.forget([entry.deleted]);
+      const position = { log: 'log', index: this.flusher.flushed + 1 };
+      if ('deleted' in entry)
+        await this.target.forget([entry.deleted], position, await this.target.identity());
       else if ('step' in entry) {
         const tombstones = entry.step.series.map((some) => ({ ...entry.step, ...some }));
-        await this.target.deleteSeries(tombstones, { retentionMs: RETENTION_MS });
-      } else await this.target.write(entry.reports, { retentionMs: () => RETENTION_MS });
+        await this.target.deleteSeries(tombstones, writeOptions());
+      } else await this.target.write(entry.reports, writeOptions());
       this.flusher.flushed++;
     }
   }

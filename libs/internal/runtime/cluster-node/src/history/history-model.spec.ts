@@ -12,9 +12,9 @@ import {
   DAY,
   HistoryBench,
   PARTITION,
-  RETENTION_MS,
   until,
   type BenchBroker,
+  writeOptions,
 } from './history-bench.suite.ts';
 
 const HOSTS = ['a', 'b', 'c', 'é'];
@@ -61,7 +61,7 @@ async function move(bench: HistoryBench, seed: number, plant?: (bench: HistoryBe
   for (let i = 0; i < 16; i++) append(0.1);
   await source.flush(bench.log.length - below(8));
   await source.addRollup(report('a'), ROLLUP_DAY);
-  await target.targetOf(0).write([report('other')], { retentionMs: RETENTION_MS });
+  await target.targetOf(0).write([report('other')], writeOptions());
   target.restoreSnapshot();
   bench.copies.set('target', 'copying');
   let [events, restarts, needsRestart] = [24, 2, false];

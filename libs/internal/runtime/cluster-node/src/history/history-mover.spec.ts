@@ -13,6 +13,7 @@ import {
   RETENTION_MS,
   until,
   type BenchBroker,
+  writeOptions,
 } from './history-bench.suite.ts';
 import { HistoryMover } from './history-mover.ts';
 
@@ -211,8 +212,8 @@ test('a copy invalidates the summaries that were made without it, and a drop rem
   expect((await summaries.readRollups('rollups-only', [DAY])).size).toBe(0);
   const dropped = { reason: 'partition_not_hosted' };
   await expect(summaries.make(request)).rejects.toMatchObject(dropped);
-  await expect(target.target.write(reportsOf('a', 1), LIFETIME)).rejects.toMatchObject(dropped);
-  await target.targetOf(PARTITION).write([loadReport('a', DAY)], LIFETIME);
+  await expect(target.target.write(reportsOf('a', 1), writeOptions())).rejects.toMatchObject(dropped);
+  await target.targetOf(PARTITION).write([loadReport('a', DAY)], writeOptions());
   expect(await target.reportsOf('a')).toHaveLength(1);
 });
 

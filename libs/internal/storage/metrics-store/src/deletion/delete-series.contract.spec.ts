@@ -6,13 +6,13 @@ import { Semaphore, silentLogger } from '@ringwatch/kernel';
 import { MetricSelection, toPlain } from '@ringwatch/metrics';
 import { reportOf } from '@ringwatch/metrics/internal';
 import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
+import type { PackedTarget } from '@ringwatch/replica/internal';
 import { RollupPage } from '@ringwatch/samples/internal';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { testServer } from '../../../../../../tools/services/index.mjs';
 import { EmbeddedStore } from '../index.ts';
 import { allPages, pointsOf, seriesOf } from '../page-store.suite.ts';
 import { ConfiguredStore } from '../policy/configured-store.ts';
-import type { StorePorts } from '../policy/ports.ts';
 import { targetOf } from '../policy/store-target.ts';
 
 const DAY_MS = 86_400_000;
@@ -48,9 +48,7 @@ async function open(kind: 'embedded' | (typeof REDIS)[number]) {
   await vi.waitFor(() => store.identity(), { timeout: 30_000 });
   const settings = { rawRetentionMsOf: () => DAY_MS, historyRetentionMsOf: () => DAY_MS };
   const scope = { partition: 0, partitions: 1, clusterId: 'c', logBytesMax: 1e6, settings };
-  const target = targetOf({ store, slots: new Semaphore(1) }, scope) as {
-    [Port in keyof StorePorts]: NonNullable<StorePorts[Port]>;
-  };
+  const target = targetOf({ store, slots: new Semaphore(1) }, scope) as PackedTarget;
   const metricsOf = async (hostId = 'a') => {
     const { reports, unreadable } = await target.range(hostId, 0, Infinity, 10_000);
     expect(unreadable).toEqual([]);
@@ -60,7 +58,7 @@ async function open(kind: 'embedded' | (typeof REDIS)[number]) {
 }
 
 function at(index: number, maskedIndex = index) {
-  return { retentionMs: () => DAY_MS, logged: { log: 'l', index, maskedIndex } };
+  return { retentionMs: () => DAY_MS, nowMs: Date.now(), logged: { log: 'l', index, maskedIndex } };
 }
 
 /** @param range in seconds from {@link HOUR}. */
@@ -194,7 +192,7 @@ describe.each(REDIS)('fences: %s', (kind) => {
 
   test('a delayed step spares a host that was deleted and has returned', async () => {
     const { target, metricsOf } = await open(kind);
-    await target.forget(['a'], at(6).logged);
+    await target.forget(['a'], at(6).logged, await target.identity());
     await target.write(reportsAt('a', 10), at(7));
     await target.deleteSeries([tombstone('reported')], at(5));
     expect(await metricsOf()).toHaveLength(1);
@@ -202,9 +200,9 @@ describe.each(REDIS)('fences: %s', (kind) => {
 
   test('a repeated deletion of the host does not lift the fence', async () => {
     const { target } = await open(kind);
-    await target.forget(['a'], at(2).logged);
+    await target.forget(['a'], at(2).logged, await target.identity());
     await target.deleteSeries([tombstone('reported')], at(5));
-    await target.forget(['a'], at(2).logged);
+    await target.forget(['a'], at(2).logged, await target.identity());
     await expect(target.write(reportsAt('a', 10), at(3))).rejects.toThrow('FENCED');
   });
 });

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { Semaphore } from '@ringwatch/kernel';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { packedPlaceOf } from '@ringwatch/partition';
+import type { Target } from '@ringwatch/replica/internal';
 import { expect, onTestFinished, test } from 'vitest';
 import { EmbeddedStore } from '../index.ts';
 import { FOR_A_DAY, scrapesOf, SetClock } from '../page-store.suite.ts';
-import type { PartitionTarget } from './ports.ts';
 import { ReadFailureLog, WARNING_INTERVAL_MS } from './read-failure-log.ts';
 import { StorageClusters } from './storage-clusters.ts';
 import { targetOf, type TargetScope } from './store-target.ts';
@@ -28,7 +28,7 @@ function newLog() {
 }
 
 /** No document describes the tier's storage cluster, so every read fails without a connection. */
-function unconfiguredTarget(tier: string): PartitionTarget {
+function unconfiguredTarget(tier: string): Target {
   const clusters = new StorageClusters({
     url: 'redis://127.0.0.1:1',
     codec: 'json',
@@ -39,7 +39,7 @@ function unconfiguredTarget(tier: string): PartitionTarget {
   return targetOf(clusters.get(tier), SCOPE);
 }
 
-const READS: Record<string, (target: PartitionTarget) => Promise<unknown> | undefined> = {
+const READS: Record<string, (target: Target) => Promise<unknown> | undefined> = {
   point: (target) => target.point('a', 1),
   range: (target) => target.range('a', 0, 1, 1),
   chunks: (target) => target.packed?.chunks('a', EVERYTHING),

@@ -1,6 +1,6 @@
 /** Logs the failed reads of stores. A query turns such a failure into a gap, which only its client sees. */
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
-import type { PartitionTarget, TargetSummaries } from './ports.ts';
+import type { SummaryStore, Target } from '@ringwatch/replica/internal';
 
 /** Each storage tier logs at most one warning in this time, because an outage fails every query. */
 export const WARNING_INTERVAL_MS = 60_000;
@@ -21,7 +21,7 @@ export class ReadFailureLog {
   ) {}
 
   /** Returns `target` with reads that log a warning when they fail or find corrupt data. */
-  observe(target: PartitionTarget): PartitionTarget {
+  observe(target: Target): Target {
     const { id, packed, samples, summaries, sampleRollups } = target;
     return {
       ...target,
@@ -42,7 +42,7 @@ export class ReadFailureLog {
     };
   }
 
-  #observeSummaries(tier: string, summaries: TargetSummaries): TargetSummaries {
+  #observeSummaries(tier: string, summaries: SummaryStore): SummaryStore {
     return {
       ...summaries,
       read: (...request) => this.#read(tier, 'summaries', () => summaries.read(...request)),

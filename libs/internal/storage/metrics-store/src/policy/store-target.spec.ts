@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Semaphore, silentLogger } from '@ringwatch/kernel';
 import { reportOf } from '@ringwatch/metrics/internal';
+import type { LocalMarks, SharedMarks, Target } from '@ringwatch/replica/internal';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { EmbeddedStore } from '../index.ts';
-import type { PartitionTarget, LocalMarks, SharedMarks } from './ports.ts';
 import { StorageClusters } from './storage-clusters.ts';
 import { adoptMarks, targetOf, type TargetScope } from './store-target.ts';
 
@@ -31,7 +31,7 @@ async function openEmbedded() {
     await rm(folder, { recursive: true });
   });
   const target = (partition = 1) =>
-    targetOf({ store, slots: new Semaphore(1) }, { ...SCOPE, partition }) as PartitionTarget & LocalMarks;
+    targetOf({ store, slots: new Semaphore(1) }, { ...SCOPE, partition }) as Target & LocalMarks;
   return { store, target };
 }
 
@@ -47,7 +47,10 @@ describe('the embedded store', () => {
     const target = (await openEmbedded()).target();
     const windows = [WINDOW, WINDOW + 600];
     const write = (timestamp: number, retentionMs = DAY_MS) =>
-      target.write([reportOf('a', timestamp, { load1: 1 })], { retentionMs });
+      target.write([reportOf('a', timestamp, { load1: 1 })], {
+        retentionMs: () => retentionMs,
+        nowMs: Date.now(),
+      });
     for (const window of windows) await write(window);
     for (const window of windows)
       await target.summaries?.make({ window, hostIds: () => ['a'], index: 1, lifetimeMs: DAY_MS });

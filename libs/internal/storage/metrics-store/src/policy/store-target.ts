@@ -1,7 +1,9 @@
 /** Adapts the embedded store and Redis to the storage target that one partition flushes to. */
 import { assert, Semaphore } from '@ringwatch/kernel';
 import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
-import type { RollupStore, SampleRollups } from '@ringwatch/samples/internal';
+import type { FlushMark } from '@ringwatch/replica';
+import type { LocalMarks, SampleRollupStore, SharedMarks, Target } from '@ringwatch/replica/internal';
+import type { RollupStore } from '@ringwatch/samples/internal';
 import { deleteEmbeddedSeries } from '../deletion/embedded-step.ts';
 import { MARKS } from '../embedded/partition-drops.ts';
 import type { PartitionFence } from '../embedded/partition-fences.ts';
@@ -9,14 +11,7 @@ import { EmbeddedStore } from '../index.ts';
 import type { MetricsStore } from '../metrics-store.ts';
 import { Summaries } from '../summaries/summaries.ts';
 import { ConfiguredStore } from './configured-store.ts';
-import type {
-  FormerCluster,
-  PartitionTarget,
-  RetentionSettings,
-  StoredMark,
-  LocalMarks,
-  SharedMarks,
-} from './ports.ts';
+import type { FormerCluster, RetentionSettings } from './ports.ts';
 import type { OpenTier } from './storage-clusters.ts';
 import { rawTarget, windowTarget } from './window-target.ts';
 
@@ -57,7 +52,7 @@ function withSummaries(
   store: SummarisedStore,
   { partition, partitions, clusterId, reports: history }: TargetScope,
   fence: PartitionFence,
-): Pick<PartitionTarget, 'write' | 'summaries'> {
+): Pick<Target, 'write' | 'summaries'> {
   const summaries = (): Summaries => {
     const own = store.summariesOf(partition, `${clusterId}/${partitions}`);
     return history === undefined ? own : new Summaries({ ...own.options, store: history });
@@ -77,8 +72,8 @@ function withSummaries(
       make: (made) => summarySlots.run(() => fence.run(() => summaries().make(made))),
       makeHour: (made) => summarySlots.run(() => fence.run(() => summaries().makeHour(made))),
       read: (windows, select) => summaries().read(windows, select),
-      hours: (...request) => summaries().hours(...request),
-      hourSchemas: (...request) => summaries().hourSchemas(...request),
+      hours: (hostId, start, end, select) => summaries().hours(hostId, start, end, select),
+      hourSchemas: (hostId, start, end) => summaries().hourSchemas(hostId, start, end),
       readRollups: (...request) => summaries().readRollups(...request),
       mergeRollups: (...request) => fence.run(() => summaries().mergeRollups(...request)),
     },
@@ -90,7 +85,7 @@ function seriesDeletionOf(
   store: SummarisedStore,
   scope: TargetScope,
   fence: PartitionFence,
-): PartitionTarget['deleteSeries'] {
+): Target['deleteSeries'] {
   const { partition, partitions, clusterId, deleteSealed = (_, deleteWindows) => deleteWindows() } = scope;
   const invalidate = (windows: readonly number[]): Promise<void> =>
     store.summariesOf(partition, `${clusterId}/${partitions}`).changedAt(windows);
@@ -111,7 +106,7 @@ export function rollupStoreOf(store: object): RollupStore | undefined {
   return 'sampleRollups' in store ? (store.sampleRollups as RollupStore) : undefined;
 }
 
-function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): Required<SampleRollups> {
+function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): SampleRollupStore {
   const rollups = (): RollupStore => rollupStoreOf(store) as RollupStore;
   return {
     windowSeconds: store.windowSeconds,
@@ -129,7 +124,7 @@ function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): Require
  * Returns a partition's storage target. Redis is shared by all brokers and stores a watermark. The embedded
  * store is local to this broker and stores its flush marks.
  */
-export function targetOf({ store, slots }: OpenTier, scope: TargetScope): PartitionTarget {
+export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Target {
   const isEmbedded = store instanceof EmbeddedStore;
   assert(isEmbedded || store instanceof ConfiguredStore, 'any other store uses windowTarget or rawTarget');
   const fence = isEmbedded ? store.parts.tables.fences.of(scope.partition) : NO_FENCE;
@@ -172,7 +167,7 @@ function embeddedMarks(store: EmbeddedStore, { partition }: TargetScope, fence: 
     recall: (logId) =>
       fence.run(async () => {
         const note = store.recall(keyOf(logId, partition));
-        return note === '' ? undefined : (JSON.parse(note) as StoredMark);
+        return note === '' ? undefined : (JSON.parse(note) as FlushMark);
       }),
     remember: (logId, mark) => {
       if (!fence.isDropped) store.remember(keyOf(logId, partition), JSON.stringify(mark));
@@ -188,7 +183,7 @@ export function adoptMarks(store: EmbeddedStore, before: FormerCluster, clusterI
   for (const [partition, lastIndex] of before.lastIndexes.entries()) {
     const note = store.recall(keyOf(before.clusterId, partition));
     if (note === '') continue;
-    const mark = JSON.parse(note) as StoredMark;
+    const mark = JSON.parse(note) as FlushMark;
     const [flushed, believed] = [mark.flushed, mark.believed].map((index) => Math.min(index, lastIndex));
     store.remember(keyOf(clusterId, partition), JSON.stringify({ ...mark, flushed, believed }));
   }

@@ -1,7 +1,8 @@
 /** Builds the storage target of any store, with the write sizes and the retention of its tier. */
 import type { Semaphore } from '@ringwatch/kernel';
+import type { LocalMarks, SharedMarks, Target } from '@ringwatch/replica/internal';
 import type { MetricsStore } from '../metrics-store.ts';
-import type { LocalMarks, PartitionTarget, RetentionSettings, SharedMarks, WindowStore } from './ports.ts';
+import type { RetentionSettings, WindowStore } from './ports.ts';
 
 /**
  * Packed reports are flushed when their window ends, or when the unflushed bytes reach this fraction of the
@@ -17,7 +18,7 @@ const RAW_BYTES = 8 * 1024 * 1024;
 /** The default of `trailMs`, which a broker replaces by its trim delay. */
 const TRAIL_MS = 60_000;
 
-export interface TargetOptions extends Pick<PartitionTarget, 'id' | 'deleteSeries'> {
+export interface TargetOptions extends Pick<Target, 'id' | 'deleteSeries'> {
   readonly marks: SharedMarks | LocalMarks;
   /** Limits the concurrent writes of all partitions. */
   readonly slots: Semaphore;
@@ -28,7 +29,7 @@ export interface TargetOptions extends Pick<PartitionTarget, 'id' | 'deleteSerie
 }
 
 /** Returns a target that stores each report as it arrives, and no samples. */
-export function rawTarget(store: MetricsStore, options: TargetOptions): PartitionTarget {
+export function rawTarget(store: MetricsStore, options: TargetOptions): Target {
   const { id, marks, slots, settings, deleteSeries } = options;
   return {
     ...marks,
@@ -54,7 +55,7 @@ export function rawTarget(store: MetricsStore, options: TargetOptions): Partitio
 }
 
 /** Returns a target that stores whole windows of reports and samples. It has no summaries or rollups. */
-export function windowTarget(store: WindowStore, options: TargetOptions): PartitionTarget {
+export function windowTarget(store: WindowStore, options: TargetOptions): Target {
   const { marks, partitions, logBytesMax, settings } = options;
   return {
     ...rawTarget(store, options),

@@ -2,18 +2,12 @@
 import type { BlockView, Tombstone } from '@ringwatch/history-blocks';
 import { Fault, sleep } from '@ringwatch/kernel';
 import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import {
-  targetOf,
-  type PartitionTarget,
-  type StorageClusters,
-  type TargetScope,
-} from '@ringwatch/metrics-store/internal';
+import { targetOf, type StorageClusters, type TargetScope } from '@ringwatch/metrics-store/internal';
 import { clusterOf } from '@ringwatch/partition';
-import { logNameOf } from '@ringwatch/replica/internal';
+import { logNameOf, type PackedTarget, type Target } from '@ringwatch/replica/internal';
 import { HOUR_MS } from '@ringwatch/samples/internal';
 import type { CatalogueReplica } from '../replica-ports.ts';
 import type { SealedHistory } from '../sealed-history.ts';
-import type { PackedTarget } from '../target/host-blocks.ts';
 import { withBlocks } from '../target/sealed-target.ts';
 
 /** No window of this age is sealed, even by a leader whose clock is half an hour ahead. */
@@ -26,7 +20,7 @@ export function redisTargetOf(
   clusters: StorageClusters,
   tier: string,
   scope: TargetScope,
-): PartitionTarget {
+): Target {
   const opened = clusters.get(tier);
   const { store } = opened;
   if (!store.isPacked) return targetOf(opened, scope);
@@ -71,7 +65,7 @@ export function redisTargetOf(
     viewBlocks,
     isSealing,
   });
-  return target as PackedTarget & PartitionTarget;
+  return target;
 }
 
 /** The leader may have removed a window whose block this replica does not list yet. */

@@ -13,11 +13,11 @@ import type { Report } from '@ringwatch/metrics';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import { StorageClusters, targetOf } from '@ringwatch/metrics-store/internal';
 import { reportOf } from '@ringwatch/metrics/internal';
+import type { PackedTarget } from '@ringwatch/replica/internal';
 import type { HostSeries } from '@ringwatch/samples';
 import { expect } from 'vitest';
 import { HistoryModel, HOSTS, HOUR, ORIGIN, RETENTION } from '../history-model.suite.ts';
 import { SealedStore } from '../sealed-store.ts';
-import type { PackedTarget } from '../target/host-blocks.ts';
 import { HostCopy, type CopyCursor } from './host-copy.ts';
 
 const TIER = 'main/packed';

@@ -14,7 +14,6 @@ import {
 } from '@ringwatch/history-blocks';
 import { Fault, TimeSlices } from '@ringwatch/kernel';
 import type { BlockHint } from '@ringwatch/metrics/internal';
-import type { PackedPorts, Target } from '@ringwatch/replica/internal';
 import { DAY_MS, dayStartMs } from '@ringwatch/samples/internal';
 import type { SealedHistory } from '../sealed-history.ts';
 
@@ -171,6 +170,3 @@ export function sealedEndMs(blocks: readonly LiveBlock[]): number {
 export function ignoreFault(error: unknown): undefined {
   if (!(error instanceof Fault)) throw error;
 }
-
-/** A storage target with packed windows, summaries and rollups. */
-export type PackedTarget = Target & { readonly [Port in keyof PackedPorts]: NonNullable<PackedPorts[Port]> };

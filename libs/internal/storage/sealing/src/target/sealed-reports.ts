@@ -5,8 +5,9 @@ import { justAfter, sameReport, type MetricSelection, type Report } from '@ringw
 import { packReports } from '@ringwatch/metrics-store/internal';
 import { OWN_COLUMNS, upgradeReport, type ChunkRange, type StoredChunks } from '@ringwatch/metrics/internal';
 import type { StoredRange, StoreOutcome, TargetWrite } from '@ringwatch/replica';
+import type { PackedTarget } from '@ringwatch/replica/internal';
 import type { SealedHistory } from '../sealed-history.ts';
-import { HostBlocks, ignoreFault, sealedEndMs, type HostRead, type PackedTarget } from './host-blocks.ts';
+import { HostBlocks, ignoreFault, sealedEndMs, type HostRead } from './host-blocks.ts';
 
 /** The values that are converted between two pauses. */
 const CELLS_PER_STEP = 20_000;

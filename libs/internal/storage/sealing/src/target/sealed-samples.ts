@@ -9,6 +9,7 @@ import {
 import { TimeSlices } from '@ringwatch/kernel';
 import { metricName, schemaOf } from '@ringwatch/metrics';
 import type { TargetWrite } from '@ringwatch/replica';
+import type { PackedTarget } from '@ringwatch/replica/internal';
 import type {
   HostSeries,
   PageRange,
@@ -28,7 +29,7 @@ import {
   subtractSeries,
 } from '@ringwatch/samples/internal';
 import type { SealedHistory } from '../sealed-history.ts';
-import { HostBlocks, ignoreFault, sealedEndMs, type PackedTarget } from './host-blocks.ts';
+import { HostBlocks, ignoreFault, sealedEndMs } from './host-blocks.ts';
 
 const NO_BYTES = new Uint8Array(0);
 const DAY_SECONDS = DAY_MS / 1_000;

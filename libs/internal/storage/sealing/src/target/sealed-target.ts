@@ -2,9 +2,10 @@
 import type { WithBlocks } from '@ringwatch/history-blocks';
 import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { TargetWrite } from '@ringwatch/replica';
+import type { PackedTarget } from '@ringwatch/replica/internal';
 import { HOUR_MS } from '@ringwatch/samples/internal';
 import type { SealedHistory } from '../sealed-history.ts';
-import { sealedEndMs, type PackedTarget } from './host-blocks.ts';
+import { sealedEndMs } from './host-blocks.ts';
 import { withSealedHours } from './sealed-hours.ts';
 import { SealedReports } from './sealed-reports.ts';
 import { SealedSamples } from './sealed-samples.ts';

@@ -107,14 +107,14 @@ export class RollupBench extends TypedBench {
         },
         sampleRollups,
         write: this.#tracked<Parameters<StorageTarget['write']>, unknown>((reports, { retentionMs }) =>
-          target.write(reports, { retentionMs }),
+          target.write(reports, { retentionMs, nowMs: this.now * 1_000 }),
         ),
         writeSamples: this.#tracked<Parameters<NonNullable<StorageTarget['writeSamples']>>, unknown>(
-          (hosts, { retentionMs }) => samples.write(hosts, { retentionMs }),
+          (hosts, { retentionMs }) => samples.write(hosts, { retentionMs, nowMs: this.now * 1_000 }),
         ),
-        forget: this.#tracked((hostIds: readonly string[]) => target.forget(hostIds)),
+        forget: this.#tracked(target.forget),
         deleteSeries: this.#gated(async (tombstones, { retentionMs }) =>
-          target.deleteSeries(tombstones, { retentionMs }),
+          target.deleteSeries(tombstones, { retentionMs, nowMs: this.now * 1_000 }),
         ),
         range: this.#tracked(target.range),
       });
