@@ -67,6 +67,7 @@ export class Agent {
       ...link,
       key: hostId,
       directWrites: config.directWrites,
+      sharesCommits: true,
       clock,
       logger,
     });

@@ -35,6 +35,11 @@ export interface IngestStreamOptions {
    * advertise. If false, the stream connects only to `brokers`. Default: true.
    */
   readonly directWrites?: boolean | undefined;
+  /**
+   * Whether brokers may delay a batch by up to 200 ms, so that it shares a commit with those of other senders.
+   * This saves broker CPU when many senders report at a fixed interval. Default: false.
+   */
+  readonly sharesCommits?: boolean | undefined;
   readonly clock?: Clock;
   readonly random?: Random;
   readonly logger?: Logger;
@@ -64,6 +69,7 @@ export class IngestStream {
       credentials: options.credentials ?? ChannelCredentials.createInsecure(),
       ackTimeoutMs: options.ackTimeoutMs ?? ACK_TIMEOUT_MS,
       directWrites: options.directWrites ?? true,
+      sharesCommits: options.sharesCommits,
       clock: options.clock ?? systemClock,
       random: options.random ?? systemRandom,
       logger: options.logger ?? silentLogger,

@@ -30,6 +30,8 @@ export interface PushSettings {
   readonly clock: Clock;
   /** Default: {@link PROBE_TIMEOUT_MS}. */
   readonly probeTimeoutMs?: number;
+  /** Whether brokers may delay a batch for a shared commit. Default: false. */
+  readonly sharesCommits?: boolean | undefined;
 }
 
 export interface PushListener {
@@ -53,6 +55,7 @@ export class PushConnection {
   readonly #client: IngestServiceClient;
   readonly #call: ClientDuplexStream<Batch, BatchAck>;
   readonly #listener: PushListener;
+  readonly #sharesCommit: boolean | undefined;
   readonly #sentSchemas = new Set<string>();
   #leadersCall: ClientUnaryCall | undefined;
   readonly #probe: SilenceProbe;
@@ -72,6 +75,7 @@ export class PushConnection {
     );
     this.broker = broker;
     this.#listener = listener;
+    this.#sharesCommit = settings.sharesCommits;
     this.#client = new IngestServiceClient(broker, credentials, CHANNEL_OPTIONS);
     this.#call = this.#client.push();
     this.#call.on('data', (ack: BatchAck) => {
@@ -97,7 +101,13 @@ export class PushConnection {
   write(sequence: number, reports: readonly Report[]): void {
     const block = encodeBlock(reports, (hash) => this.#sentSchemas.has(hash));
     for (const { schema } of reports) this.#sentSchemas.add(schema.hash);
-    this.#writable = this.#call.write({ sequence, schemas: [], reports: [], block });
+    this.#writable = this.#call.write({
+      sequence,
+      schemas: [],
+      reports: [],
+      block,
+      sharesCommit: this.#sharesCommit,
+    });
     this.#pendingBytes.set(sequence, block.length);
     this.#probe.recordRequest();
   }

@@ -83,9 +83,8 @@ class Connection {
   async exchange(reports: readonly Report[]): Promise<BatchAck | undefined> {
     const block = encodeBlock(reports, () => this.#hasSchema);
     this.#sequence++;
-    this.#stream.write(
-      frame(push.requestSerialize({ sequence: this.#sequence, schemas: [], reports: [], block })),
-    );
+    const batch = { sequence: this.#sequence, schemas: [], reports: [], block, sharesCommit: true };
+    this.#stream.write(frame(push.requestSerialize(batch)));
     const timeout = setTimeout(() => this.end(), ACK_TIMEOUT_MS);
     this.#pendingBytes = block.length;
     this.#probe.recordRequest();

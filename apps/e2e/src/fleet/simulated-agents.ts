@@ -18,7 +18,7 @@ export function openIngestStream(
   host: number,
   options: Pick<IngestStreamOptions, 'brokers' | 'credentials'>,
 ): AgentStream {
-  const stream = new IngestStream({ ...options, key: hostIdOf(host) });
+  const stream = new IngestStream({ ...options, key: hostIdOf(host), sharesCommits: true });
   return {
     async send(reports) {
       const [refusal] = (await stream.send(reports)).refusals;

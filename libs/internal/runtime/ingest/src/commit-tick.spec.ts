@@ -2,17 +2,23 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { CommitTick, PACED_PER_SECOND_MIN, PAUSE_MS, TICK_MS, WAIT_MS_MAX } from './commit-tick.ts';
 
+interface TestBatch {
+  readonly batch: number;
+  readonly sentMs: number;
+  readonly sharesCommit: boolean;
+}
+
 function open(streamCount: number) {
   const clock = new FakeClock();
   const tick = new CommitTick(clock);
   const stored: { stream: number; batch: number; delayMs: number; atMs: number }[] = [];
   const streams = Array.from({ length: streamCount }, (_, stream) => {
     let batches = 0;
-    const store = tick.pace(async ({ batch, sentMs }: { batch: number; sentMs: number }) => {
+    const store = tick.pace(async ({ batch, sentMs }: TestBatch) => {
       stored.push({ stream, batch, delayMs: clock.nowMs() - sentMs, atMs: clock.nowMs() });
       return batch;
     });
-    return () => store({ batch: batches++, sentMs: clock.nowMs() });
+    return (sharesCommit = true) => store({ batch: batches++, sentMs: clock.nowMs(), sharesCommit });
   });
   /** Every stream sends one batch, 1 ms apart, and the second ends. */
   const reportOnce = async (): Promise<void> => {
@@ -55,11 +61,27 @@ test('neither a sender with a backlog nor a later lone write waits', async () =>
   expect(stored.map(({ delayMs }) => delayMs)).toEqual(Array(11).fill(0));
 });
 
+test('a sender that does not ask for a shared commit never waits beside a fleet', async () => {
+  const { streams, stored, reportOnce } = open(200);
+  await reportOnce();
+  stored.length = 0;
+  for (const send of streams.slice(0, 100)) void send();
+  for (const send of streams.slice(100)) void send(false);
+  expect(stored.map(({ stream }) => stream)).toEqual([...streams.keys()].slice(100));
+});
+
+test('senders that do not ask for a shared commit do not count as a fleet', () => {
+  const { streams, stored } = open(200);
+  for (const send of streams.slice(1)) void send(false);
+  void streams[0]!();
+  expect(stored).toHaveLength(200);
+});
+
 test('a failed batch fails only its own caller', async () => {
   const { clock, tick, streams, reportOnce } = open(200);
   await reportOnce();
   const failing = tick.pace(() => Promise.reject(new Error('malformed')));
-  const outcomes = Promise.allSettled([failing(undefined), streams[0]!()]);
+  const outcomes = Promise.allSettled([failing({ sharesCommit: true }), streams[0]!()]);
   await clock.advance(WAIT_MS_MAX);
   expect((await outcomes).map(({ status }) => status)).toEqual(['rejected', 'fulfilled']);
 });
@@ -70,7 +92,7 @@ test.each([1, 2, 3])('seed %i: every batch is stored once, in order, in time', a
   const sent = streams.map(() => 0);
   for (let i = 0; i < 2_000; i++) {
     const stream = Math.floor(random.next() * streams.length);
-    void streams[stream]!();
+    void streams[stream]!(random.next() < 0.9);
     sent[stream]!++;
     await clock.advance(random.next() < 0.01 ? 4 * PAUSE_MS : Math.floor(random.next() * 8));
   }

@@ -3,7 +3,8 @@
  * batch on arrival costs more than storing it. So such batches wait for the next tick, and then share one log
  * entry per partition and one sync.
  *
- * 1. Only a batch that follows a pause of its stream waits. A sender with a backlog keeps its throughput.
+ * 1. A batch waits only if its sender asks for that, and it follows a pause of its stream. A sender with a
+ *    backlog keeps its throughput.
  * 2. No batch waits unless enough such batches arrive to share a commit.
  * 3. The batches of a stream keep their order.
  * 4. Agents report at the same instant, so a tick is skipped while their burst lasts, up to WAIT_MS_MAX.
@@ -22,6 +23,10 @@ export const PAUSE_MS = 5 * TICK_MS;
 /** Batches wait from this rate on, which is two per tick. */
 export const PACED_PER_SECOND_MIN = 2_000 / TICK_MS;
 
+interface PacedBatch {
+  readonly sharesCommit?: boolean | undefined;
+}
+
 export class CommitTick {
   #waiting: (() => void)[] = [];
   /** The monotonic times at which the first and the last waiting batch arrived. */
@@ -33,12 +38,12 @@ export class CommitTick {
   constructor(private readonly clock: Clock) {}
 
   /** Returns the function that stores the batches of one stream. */
-  pace<Batch, Ack>(store: (batch: Batch) => Promise<Ack>): (batch: Batch) => Promise<Ack> {
+  pace<Batch extends PacedBatch, Ack>(store: (batch: Batch) => Promise<Ack>): (batch: Batch) => Promise<Ack> {
     let lastMs = -Infinity;
     let waitsIn: readonly unknown[] | undefined;
     return (batch) => {
       const nowMs = this.clock.monotonicMs();
-      const isPaced = nowMs - lastMs >= PAUSE_MS;
+      const isPaced = batch.sharesCommit === true && nowMs - lastMs >= PAUSE_MS;
       lastMs = nowMs;
       const sharesCommit = isPaced && this.#countPaced(nowMs) >= PACED_PER_SECOND_MIN;
       if (!sharesCommit && waitsIn !== this.#waiting) return store(batch);

@@ -61,7 +61,14 @@ export interface Batch {
    * The reports as a block (docs/internals/formats/block.md), instead of `schemas` and `reports`. This is
    * faster.
    */
-  readonly block?: Buffer | undefined;
+  readonly block?:
+    | Buffer
+    | undefined;
+  /**
+   * Lets `Push` delay the batch by up to 200 ms, so that it shares a commit with the batches of other senders.
+   * Set it in a sender that reports at a fixed interval. Brokers before 0.5.0 ignore it.
+   */
+  readonly sharesCommit?: boolean | undefined;
 }
 
 export interface BatchAck {
@@ -305,7 +312,7 @@ export const MemberAddresses: MessageFns<MemberAddresses> = {
 };
 
 function createBaseBatch(): Batch {
-  return { sequence: 0, schemas: [], reports: [], block: undefined };
+  return { sequence: 0, schemas: [], reports: [], block: undefined, sharesCommit: undefined };
 }
 
 export const Batch: MessageFns<Batch> = {
@@ -321,6 +328,9 @@ export const Batch: MessageFns<Batch> = {
     }
     if (message.block !== undefined) {
       writer.uint32(34).bytes(message.block);
+    }
+    if (message.sharesCommit !== undefined) {
+      writer.uint32(40).bool(message.sharesCommit);
     }
     return writer;
   },
@@ -369,6 +379,14 @@ export const Batch: MessageFns<Batch> = {
 
             const { buffer, byteOffset, length } = reader.bytes();
             message.block = Buffer.from(buffer, byteOffset, length);
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.sharesCommit = reader.bool();
             continue;
           }
         }
