@@ -40,6 +40,8 @@ export interface OpenStoresOptions {
   readonly logger: Logger;
   /** Called when the log or the embedded store can no longer be written. The process should exit. */
   readonly onBroken: (fault: Fault) => void;
+  /** Called when the log shows that the broker must not run. The process should exit. */
+  readonly onRefused: (fault: Fault) => void;
 }
 
 export interface OpenedStores extends Pick<StoreBackend, 'clusters' | 'lifetimesOf'> {

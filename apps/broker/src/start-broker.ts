@@ -45,6 +45,7 @@ import {
   observeConsul,
   processNameOf,
   publishConfigCopy,
+  refuseToRun,
   startSelfReports,
   discoveryVariables,
   externalOf,
@@ -119,15 +120,16 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
   const { reader, settings, finder } = await followConfiguration(service, consul, certificates);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
+  const onRefused = (fault: Fault): void => refuseToRun(logger, fault);
   const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());
   const membership = await joinCluster({ config, certificates, clock, logger, directory, legacyFolder });
   lifecycle.on('close', 'membership', membership.close);
   readiness.set(STARTING, 'failed', 'reading the log');
   const clockGuard = await openClockGuard(service, membership);
-  if (hasOthers(config)) exitOnRollback(membership, onBroken);
+  if (hasOthers(config)) exitOnRollback(membership, onRefused);
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
-  const opened = await openStorage(service, { ...opening, clockGuard });
+  const opened = await openStorage(service, { ...opening, clockGuard, onRefused });
   const { partitions, routing, control, history, losses, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
   const { member, others, nodeId, before, clearFormerCluster } = membership;

@@ -19,16 +19,17 @@ interface OpenedSwitch {
 /** @throws {Fault} without Redis after the switch. Raft is then closed. */
 export async function openSwitch(
   { switched, mirrorAt, raft, control, history }: SwitchParts,
-  { membership, logger, onBroken }: OpenStoresOptions,
+  { membership, logger, onRefused }: OpenStoresOptions,
 ): Promise<OpenedSwitch> {
   try {
+    if (switched.identifyRedis === undefined) await control.catchUpAlone();
     const storeSwitch = new StoreSwitch({
       ...switched,
       cutOver: () => Promise.all([switched.cutOver(), history.releaseStore()]),
       self: membership.member.id,
       control,
       peerReports: () => membership.others.conditions.flatMap(({ redis }) => redis ?? []),
-      onFatal: onBroken,
+      onFatal: onRefused,
       clock: systemClock,
       logger,
     });

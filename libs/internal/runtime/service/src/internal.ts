@@ -21,4 +21,5 @@ export { S3_CREDENTIAL_SOURCES, s3Variables } from './config/s3-variables.ts';
 export { discoveryVariables } from './config/discovery-variables.ts';
 export { readMemoryLimit } from './memory-limit.ts';
 export { HOSTED_APPS_VARIABLE, takeHostedApps, type HostedApp } from './hosted-apps.ts';
+export { refuseToRun } from './start-process.ts';
 export { SharedProcess } from './shared-process.ts';

@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { isLoopback } from '@ringwatch/kernel/internal/address';
 import type { z } from 'zod';
-import { toFault, type Clock } from '@ringwatch/kernel';
+import { toFault, type Clock, type Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Access, type AccessOptions } from './access.ts';
 import { BUILD } from './build.ts';
@@ -154,6 +154,18 @@ export async function runService(
     // A configuration error has its own exit code, because a restart cannot fix it.
     await lifecycle.shutdown('cannot start', code === 'invalid_argument' ? EXIT_CONFIG : EXIT_UNAVAILABLE);
   }
+}
+
+/**
+ * Refuses a start for a cause that shows only after the process has begun its work. It logs and exits as
+ * {@link runService} does, but runs no shutdown task, because a drain would continue that work.
+ */
+export function refuseToRun(logger: ProcessLogger, fault: Fault): never {
+  const { code, reason, detail } = fault;
+  logger.flushSync();
+  logger.error({ code, reason, detail, error: fault }, 'cannot start');
+  logger.flushSync();
+  return process.exit(EXIT_UNAVAILABLE);
 }
 
 let hasReleasedStartMemory = false;

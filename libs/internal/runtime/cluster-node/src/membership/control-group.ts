@@ -36,6 +36,8 @@ export interface ControlGroupOptions {
 /** Far above the partitions' group ids, which start at 1. */
 export const CONTROL_GROUP_ID = 1_000_000;
 const REPLAY_POLL_MS = 5;
+/** The only member needs one write to commit its log. A failing disk must not block the start. */
+const CATCH_UP_ALONE_MS_MAX = 2_000;
 
 export class ControlGroup implements ControlPort {
   readonly #options: ControlGroupOptions;
@@ -99,6 +101,18 @@ export class ControlGroup implements ControlPort {
       });
       if (status !== undefined && status.applied >= status.hardState.commit) return;
       await sleep(this.#options.clock, REPLAY_POLL_MS);
+    }
+  }
+
+  /** Applies the entries beyond the stored commit index, if this broker is the only member. */
+  async catchUpAlone(): Promise<void> {
+    const { clock } = this.#options;
+    if (this.state.members.size > 1) return;
+    const untilMs = clock.monotonicMs() + CATCH_UP_ALONE_MS_MAX;
+    while (this.#failed === undefined && clock.monotonicMs() < untilMs) {
+      const status = await this.#group.status().catch(() => undefined);
+      if (status === undefined || status.applied >= status.lastIndex) return;
+      await sleep(clock, REPLAY_POLL_MS);
     }
   }
 

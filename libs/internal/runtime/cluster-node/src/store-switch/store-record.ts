@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { StorePhase } from '@ringwatch/cluster/internal';
 import { Fault } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { BLOCKS_FOLDER } from '@ringwatch/sealing';
@@ -24,6 +25,8 @@ export interface StartConditions {
 }
 
 export class StoreRecord {
+  #saving: Promise<unknown> = Promise.resolve();
+
   private constructor(
     private readonly path: string,
     public phase: RecordedPhase | undefined,
@@ -56,7 +59,7 @@ export class StoreRecord {
       await rm(this.path);
       this.phase = undefined;
     }
-    if (!hasRedis && this.phase !== undefined) throw redisRequired();
+    if (!hasRedis && this.phase !== undefined) throw redisRequired(this.phase);
     if (!hasRedis) return true;
     if (this.phase !== undefined) return this.phase === 'both';
     const hasStore = existsSync(join(storeFolder, 'data.mdb'));
@@ -65,17 +68,30 @@ export class StoreRecord {
     return false;
   }
 
-  async save(phase: RecordedPhase): Promise<void> {
+  /** Saves run in the order of the calls. */
+  save(phase: RecordedPhase): Promise<void> {
+    const saved = this.#saving.then(() => this.#write(phase));
+    this.#saving = saved.catch(() => undefined);
+    return saved;
+  }
+
+  async #write(phase: RecordedPhase): Promise<void> {
     if (phase === this.phase) return;
     await replaceFile(this.path, JSON.stringify({ version: 1, phase }));
     this.phase = phase;
   }
 }
 
-export function redisRequired(): Fault {
+/** @param phase the last phase that this broker knows. The cluster may have advanced since. */
+export function redisRequired(phase: RecordedPhase | StorePhase): Fault {
+  const history =
+    phase === 'both'
+      ? 'Until `ringwatch store move` has run, the embedded store has all history, and an empty Redis can ' +
+        'replace a lost one'
+      : 'The history has moved to that Redis';
   const detail =
     `cannot run without Redis: this cluster has switched to it; set ${REDIS_FLAG}, or pass --redis to ` +
-    'ringwatch start. To return to the embedded store, restore a backup into an empty data directory';
+    `ringwatch start. ${history}. See docs/operations/change-store.md#go-back`;
   return new Fault('failed_precondition', detail, { reason: 'redis_required' });
 }
 

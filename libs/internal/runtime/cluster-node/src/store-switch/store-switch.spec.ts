@@ -176,6 +176,14 @@ test('the status names each obstacle and the next command', async () => {
   expect(own.describe()?.detail).toContain('store delete-embedded');
 });
 
+test('a broker records the switch without waiting for its next step', async () => {
+  const cluster = new Cluster();
+  const broker = await cluster.restart('b', { redis: 'one' });
+  await cluster.propose({ kind: 'store', phase: 'both' });
+  await broker.own.stop();
+  expect(broker.phase).toBe('both');
+});
+
 test('a broker exits if it lacks a store that the phase needs', async () => {
   const cluster = new Cluster();
   const embedded = await cluster.restart('b', {});
@@ -235,6 +243,17 @@ test('a stale store is used again without Redis, and a moved store is not', asyn
   await expect(start(false)).rejects.toMatchObject({ reason: 'redis_required' });
   writeFileSync(join(dataDir, 'store.json'), '{');
   await expect(start(true)).rejects.toThrow('it is corrupt; delete it');
+});
+
+test.each([
+  ['both', 'the embedded store has all history'],
+  ['moved', 'The history has moved to that Redis'],
+] as const)('the refusal in the phase %s says where the history is', async (phase, advice) => {
+  const { dataDir, storeFolder } = createDataDir();
+  const record = await StoreRecord.open(dataDir);
+  await Promise.all([record.save('both'), record.save(phase)]);
+  const conditions = { storeFolder, hasRedis: false, isNewLog: false, hasEmbeddedPeer: false };
+  await expect(record.startsEmbedded(conditions)).rejects.toThrow(advice);
 });
 
 test("a deletion removes only the store's own files", async () => {

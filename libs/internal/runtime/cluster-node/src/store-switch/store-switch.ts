@@ -43,7 +43,7 @@ export interface StoreSwitchOptions extends SwitchedStores {
   };
   /** The reports of the other running brokers. */
   readonly peerReports: () => readonly RedisReport[];
-  /** The process must exit. */
+  /** The broker lacks a store that it needs, so the process must exit at once. */
   readonly onFatal: (fault: Fault) => void;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -61,6 +61,7 @@ export class StoreSwitch {
   /** Undefined until the start. */
   #hasCaughtUp: (() => boolean) | undefined;
   #cutOver: Promise<unknown> | undefined;
+  #saved: Promise<void> | undefined;
   #failure: string | undefined;
   #isStale = false;
   #isDeleted = false;
@@ -68,7 +69,8 @@ export class StoreSwitch {
 
   /** Create it before any replica opens. @throws {Fault} without Redis after the switch. */
   constructor(private readonly options: StoreSwitchOptions) {
-    if (this.#lacksRedis) throw redisRequired();
+    const refusal = this.#findRefusal();
+    if (refusal !== undefined) throw refusal;
     this.#follow();
     options.control.onChange(() => this.#follow());
   }
@@ -140,15 +142,12 @@ export class StoreSwitch {
   /** It does not wait for a step, because Redis may hang. The next start repeats an interrupted step. */
   async stop(): Promise<void> {
     this.#stop.abort();
+    await this.#saved;
     await this.#cutOver;
   }
 
   get #committed(): StorePhase | undefined {
     return this.options.control.state.storePhase;
-  }
-
-  get #lacksRedis(): boolean {
-    return this.#committed !== undefined && this.options.identifyRedis === undefined;
   }
 
   get #reports(): readonly RedisReport[] {
@@ -165,10 +164,21 @@ export class StoreSwitch {
     return saved !== 'moved' && saved !== 'redis';
   }
 
+  #findRefusal(): Fault | undefined {
+    const committed = this.#committed;
+    const lacksRedis = committed !== undefined && this.options.identifyRedis === undefined;
+    return lacksRedis ? redisRequired(committed) : undefined;
+  }
+
   #follow(): void {
-    const { readsEmbedded, cutOver, onFatal, logger } = this.options;
+    const { readsEmbedded, cutOver, record, onFatal, logger } = this.options;
     if (this.#stop.signal.aborted) return;
-    if (this.#lacksRedis) return onFatal(redisRequired());
+    const refusal = this.#findRefusal();
+    if (refusal !== undefined) return onFatal(refusal);
+    // The log flushes its commit index lazily, so only the record reveals the switch at the next start.
+    // `#approachRedis` retries a failed save.
+    if (this.#committed === 'both' && readsEmbedded())
+      this.#saved = record.save('both').catch(() => undefined);
     const hasMoved = this.#committed === 'moved' || this.#committed === 'redis';
     if (hasMoved && readsEmbedded()) {
       logger.info({}, 'the history has moved; reading from Redis');
