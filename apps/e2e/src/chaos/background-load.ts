@@ -1,6 +1,6 @@
 /**
- * Writes and queries without a pause for restarts and kills. During a move, a query may fail or report a
- * temporary gap. A response that claims to be complete must be correct.
+ * Writes and queries without a pause for restarts and kills. A response that claims to be complete must be
+ * correct. Failed queries, gaps and pauses must stay within the limits of service-level.ts.
  */
 import { AssertionError } from 'node:assert';
 import { appendFileSync } from 'node:fs';
@@ -9,9 +9,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { LaunchedSystem } from './launched-system.ts';
 import { CHECKED_QUERIES } from './numbered-queries.ts';
 import { NumberedWrites, type RetryPolicy } from './numbered-writes.ts';
+import { PAUSE_MS_MAX, RESTART_MS_MAX, ServiceLevel, type QueryOutcome } from './service-level.ts';
 
-/** A write is retried as the ingest API requires of senders, and outlasts two restarts of the system. */
-const RETRIES: RetryPolicy = { codes: ['unavailable', 'deadline_exceeded'], acknowledgedWithinMs: 180_000 };
+/** A write is retried as the ingest API requires of senders. The timeout only ends a run that has failed. */
+const RETRIES: RetryPolicy = {
+  codes: ['unavailable', 'deadline_exceeded'],
+  acknowledgedWithinMs: RESTART_MS_MAX + PAUSE_MS_MAX,
+};
 /** These rounds span the second that the queries need. */
 const FIRST_ROUNDS = 5;
 const QUERY_PAUSE_MS = 1_000;
@@ -24,7 +28,7 @@ export class BackgroundLoad {
   readonly writes: NumberedWrites;
   readonly #system: LaunchedSystem;
   readonly #checks: readonly Check[];
-  #counts = { correct: 0, partial: 0, failed: 0 };
+  #level: ServiceLevel | undefined;
   #isStopped = false;
 
   constructor(system: LaunchedSystem, checks: readonly Check[]) {
@@ -36,42 +40,50 @@ export class BackgroundLoad {
     this.#checks = [...checks, ...numbered];
   }
 
-  /** Runs `work` under load. @throws at the first wrong result or refused write. */
+  /** Runs `work` under load. @throws at the first wrong result or refused write, or if a limit is missed. */
   async during(work: () => Promise<void>): Promise<void> {
     for (let i = 0; i < FIRST_ROUNDS; i++) await this.writes.writeRound();
+    const level = new ServiceLevel(() => performance.now());
+    this.#level = level;
+    this.#system.restartObserver = level;
     const working = work().finally(() => this.stop());
-    await Promise.all([working, this.#write(), this.#read()]);
+    await Promise.all([working, this.#write(level), this.#read(level)]);
+    level.check();
   }
 
   stop(): void {
     this.#isStopped = true;
   }
 
-  /** Describes the queries since the previous call. */
-  describeQueries(): string {
-    const { correct, partial, failed } = this.#counts;
-    this.#counts = { correct: 0, partial: 0, failed: 0 };
-    return `${correct} were correct, ${partial} reported a gap and ${failed} failed`;
+  /** Describes the service since the load began. */
+  describe(): string {
+    return this.#level?.describe() ?? 'the load has not begun';
   }
 
-  async #write(): Promise<void> {
-    while (!this.#isStopped) await this.writes.writeRound();
+  async #write(level: ServiceLevel): Promise<void> {
+    while (!this.#isStopped) {
+      await this.writes.writeRound();
+      level.recordWrite();
+    }
   }
 
-  async #read(): Promise<void> {
+  async #read(level: ServiceLevel): Promise<void> {
     for (let i = 0; !this.#isStopped; i++) {
-      const check = this.#checks[i % this.#checks.length] as Check;
-      try {
-        await check();
-        this.#counts.correct++;
-      } catch (error) {
-        const text = `${new Date().toISOString()} ${String(error).slice(0, FAULT_LENGTH_MAX)}`;
-        if (error instanceof AssertionError)
-          throw new Error(`a result was wrong at ${text}`, { cause: error });
-        this.#counts[text.includes('the result is partial') ? 'partial' : 'failed']++;
-        if (!this.#isStopped) appendFileSync(join(this.#system.folder, 'queries.log'), `${text}\n`);
-      }
+      const record = level.beginQuery();
+      record(await this.#query(this.#checks[i % this.#checks.length] as Check));
       await delay(QUERY_PAUSE_MS);
+    }
+  }
+
+  async #query(check: Check): Promise<QueryOutcome> {
+    try {
+      await check();
+      return 'correct';
+    } catch (error) {
+      const text = `${new Date().toISOString()} ${String(error).slice(0, FAULT_LENGTH_MAX)}`;
+      if (error instanceof AssertionError) throw new Error(`a result was wrong at ${text}`, { cause: error });
+      if (!this.#isStopped) appendFileSync(join(this.#system.folder, 'queries.log'), `${text}\n`);
+      return text.includes('the result is partial') ? 'partial' : 'failed';
     }
   }
 }

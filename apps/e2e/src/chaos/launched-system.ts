@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { freePortBase, processesBelow } from '../launcher.ts';
 import { appMain } from '../system.ts';
 import { until } from '../until.ts';
+import type { ServiceLevel } from './service-level.ts';
 import type { Trial } from './trial.ts';
 
 const HEALTHY = { timeoutMs: 600_000, intervalMs: 2_000 };
@@ -49,6 +50,7 @@ export class LaunchedSystem {
   readonly flags = new Map<string, string>();
   /** Variables of the next start, and of all commands. */
   variables: Readonly<Record<string, string>> = {};
+  restartObserver: Pick<ServiceLevel, 'beginRestart' | 'endRestart'> | undefined;
   #portBase: number;
   #launcher: Launcher | undefined;
   #summary: Summary | undefined;
@@ -94,6 +96,7 @@ export class LaunchedSystem {
     });
     const [line] = (await Promise.race([summary, failure])) as [string];
     this.#summary = JSON.parse(line) as Summary;
+    this.restartObserver?.endRestart();
   }
 
   /** Kills an app as soon as `isDue`, also during the start. */
@@ -119,6 +122,7 @@ export class LaunchedSystem {
   async stop(): Promise<void> {
     if (this.#launcher === undefined) return;
     const { child, exitCode } = this.#launcher;
+    this.restartObserver?.beginRestart();
     child.kill('SIGINT');
     const code = await exitCode;
     this.#launcher = undefined;

@@ -66,7 +66,7 @@ export const redisClusterRebalance: Scenario = {
       changes.stop();
     };
     await Promise.all([load.during(rebalance), changes.run()]);
-    trial.say(`of the queries, ${load.describeQueries()}; ${writes.retries.unavailable} writes were retried`);
+    trial.say(`${load.describe()}; ${writes.retries.unavailable} writes were retried`);
 
     await changes.awaitReader('a running reader of Redis', follower);
     await changes.awaitReader('Redis', await openReader(trial, 'redis', { redisUrl: group.url }));

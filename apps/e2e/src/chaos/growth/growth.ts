@@ -83,7 +83,6 @@ async function createJourney(
   const check = async (step: string, furtherBrokers: readonly ChildApp[] = []): Promise<void> => {
     await gateway.follow();
     await system.awaitHealth();
-    const meanwhile = load.describeQueries();
     for (const checkResult of checks) await checkResult();
     const brokers = [...system.apps.brokers, ...furtherBrokers];
     let seeded = '';
@@ -95,7 +94,7 @@ async function createJourney(
     const seconds = Math.round((performance.now() - begunMs) / 1_000);
     trial.say(
       `${seconds} s, ${step}: ${checks.length} results are unchanged; each broker has ${seeded}; ` +
-        `all ${written} of the load are stored; of the queries meanwhile, ${meanwhile}`,
+        `all ${written} of the load are stored; so far, ${load.describe()}`,
     );
   };
   return { trial, system, seed, timesMs, check };
