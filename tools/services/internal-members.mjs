@@ -1,6 +1,6 @@
 // @ts-check
 // Removes the class members that carry no compatibility promise (decision 0068). The compiler's
-// `stripInternal` cannot do this, because the workspace's libraries compile against each other's declarations.
+// `stripInternal` cannot do this, because our libraries compile against each other's declarations.
 import ts from 'typescript';
 
 const TAG = 'internal';

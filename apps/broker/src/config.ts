@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { BROKERS_MAX } from '@ringwatch/cluster/internal';
 import { OTLP_LIMITS } from '@ringwatch/otlp';
 import { parseRedisUrl } from '@ringwatch/redis-client';
@@ -188,12 +187,4 @@ export function hasOthers({
   bootstrapExpect,
 }: Pick<BrokerConfig, 'peers' | 'bootstrapExpect'>): boolean {
   return peers.length > 0 || bootstrapExpect !== undefined;
-}
-
-/** Returns the subdirectories of the data directory. */
-export function foldersOf(dataDir: string): { store: string; config: string } {
-  return {
-    store: join(dataDir, 'store'),
-    config: join(dataDir, 'config'),
-  };
 }

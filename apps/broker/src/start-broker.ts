@@ -17,6 +17,8 @@ import {
   WriteAvailability,
   type ControlGroup,
   type Membership,
+  type OpenedPartitions,
+  type StorageOptions,
 } from '@ringwatch/cluster-node';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { credentialsCheck, type ConfigSyncFinder } from '@ringwatch/config-store/internal';
@@ -59,24 +61,19 @@ import { BrokerModule } from './broker.module.ts';
 import { enforcesHostLimit, rolesOf, ROUTE_RIGHTS } from './call-access.ts';
 import { recordRejectedWrites } from './ingest/sender-metrics.ts';
 import { releaseAfterDeletions } from './release-memory.ts';
-import { publishBlocks } from './status/block-metrics.ts';
 import { publishBackups } from './status/backup-metrics.ts';
 import { BrokerStatus } from './status/broker-status.ts';
 import { publishClockHold } from './status/clock-metrics.ts';
-import { publishLosses } from './status/loss-metrics.ts';
-import { publishRaft } from './status/raft-metrics.ts';
-import { StorageMetrics } from './status/storage-metrics.ts';
 import { publishCluster } from './cluster/cluster-metrics.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
 import { Formation } from './cluster/formation.ts';
 import { openLoads } from './cluster/open-loads.ts';
 import { chooseCopyUrl } from './config-copy-url.ts';
-import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
+import { hasOthers, type BrokerConfig } from './config.ts';
 import { useIngestBodyParsers } from './ingest/json-body.ts';
 import { useOtlpErrors } from './ingest/otlp-errors.ts';
-import { conflictReporter } from './ingest/sample-conflicts.ts';
 import { joinCluster } from './cluster/join-cluster.ts';
-import { openPartitions, type OpenedPartitions, type OpenPartitionsOptions } from './open-partitions.ts';
+import { openStorage } from './open-storage.ts';
 import { withProgress } from './progress-log.ts';
 import { openSeriesAdmin } from './query/open-series-admin.ts';
 import { ReadPath } from './query/read-path.ts';
@@ -248,7 +245,7 @@ async function openClockGuard(
 
 function watchFormation(
   { lifecycle: { signal } }: ServiceProcess<BrokerConfig>,
-  { membership: { hasBootstrapped, others }, clock }: Pick<OpenPartitionsOptions, 'membership' | 'clock'>,
+  { membership: { hasBootstrapped, others }, clock }: Pick<StorageOptions, 'membership' | 'clock'>,
   { control, partitions }: OpenedPartitions,
 ): Formation {
   const isComplete = (): boolean =>
@@ -259,7 +256,7 @@ function watchFormation(
 function publishStatus(
   { config, metrics, readiness }: ServiceProcess<BrokerConfig>,
   opened: OpenedPartitions,
-  settings: OpenPartitionsOptions['settings'],
+  settings: SettingsHolder,
   certificates: Certificates | undefined,
   {
     availability,
@@ -313,31 +310,6 @@ function reportSelf(
   });
 }
 
-/** Opens the log and the store, and registers their shutdown hooks and metrics. */
-async function openStorage(
-  service: ServiceProcess<BrokerConfig>,
-  options: Omit<OpenPartitionsOptions, 'storageMetrics'>,
-): Promise<OpenedPartitions> {
-  const { config, logger, lifecycle, metrics } = service;
-  const sampling = { clock: options.clock, logger, signal: lifecycle.signal };
-  const storageMetrics = new StorageMetrics(metrics, sampling);
-  const onSampleConflict = conflictReporter(metrics, logger, options.clock);
-  const opened = await withProgress(service, () =>
-    openPartitions({ ...options, storageMetrics, onSampleConflict }),
-  );
-  const { partitions, control, clusters, raft, close } = opened;
-  lifecycle.on('close', 'partitions', close);
-  lifecycle.on('stop-accepting', 'leaders', () => opened.host.handOver());
-  service.readiness.watchProblem('history', () => opened.history.problem);
-  service.readiness.watchProblem('buckets', () => opened.shared.problem?.detail);
-  storageMetrics.publish(config, () => opened.store, clusters);
-  publishLosses(opened.losses, metrics, sampling);
-  publishBlocks(opened, metrics);
-  publishRaft({ raft, control: control.group, partitions }, metrics, sampling);
-  service.readiness.watchProblem('moves', () => opened.reconciliation.problem());
-  return opened;
-}
-
 async function followConfiguration(
   service: ServiceProcess<BrokerConfig>,
   consul: ConsulLogin | undefined,
@@ -348,7 +320,7 @@ async function followConfiguration(
   readonly finder: ConfigSyncFinder;
 }> {
   const { config, logger, lifecycle, metrics } = service;
-  const folder = foldersOf(config.dataDir).config;
+  const folder = join(config.dataDir, 'config');
   const reader = await openConfigReader({ consul, redisUrl: chooseCopyUrl(config, logger), folder, logger });
   lifecycle.on('close', 'settings', () => reader.close());
   publishConfigCopy(metrics, reader);

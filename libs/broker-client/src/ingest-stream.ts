@@ -36,7 +36,7 @@ export interface IngestStreamOptions {
    */
   readonly directWrites?: boolean | undefined;
   /**
-   * Whether brokers may delay a batch by up to 200 ms, so that it shares a commit with those of other senders.
+   * Whether brokers may delay a batch by up to 200 ms, so that it shares a commit with other senders.
    * This saves broker CPU when many senders report at a fixed interval. Default: false.
    */
   readonly sharesCommits?: boolean | undefined;

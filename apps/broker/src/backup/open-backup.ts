@@ -9,11 +9,12 @@ import {
   ReportRefills,
   settleRestore,
   Snapshots,
+  type OpenedPartitions,
+  type StorageOptions,
 } from '@ringwatch/cluster-node';
 import { DropRules } from '@ringwatch/ingest';
 import { silentLogger } from '@ringwatch/kernel';
 import { targetLabels } from '@ringwatch/query';
-import type { OpenedPartitions, OpenPartitionsOptions } from '../open-partitions.ts';
 
 export interface BackupServices {
   readonly snapshots: Snapshots;
@@ -34,7 +35,7 @@ export async function openBackup(
     membership,
     settings,
     clock,
-  }: Pick<OpenPartitionsOptions, 'config' | 'membership' | 'settings' | 'clock'>,
+  }: Pick<StorageOptions, 'config' | 'membership' | 'settings' | 'clock'>,
   opened: OpenedPartitions,
 ): Promise<BackupServices> {
   const { host, partitions, readIndex, routing, control, raft } = opened;

@@ -1,11 +1,15 @@
 /** Connects the collection of broker loads to this broker's process, partitions, peers and balancer. */
 import { Metadata } from '@grpc/grpc-js';
-import { ClusterLoads, LeaderBalancer, type OtherBrokers } from '@ringwatch/cluster-node';
+import {
+  ClusterLoads,
+  LeaderBalancer,
+  type OtherBrokers,
+  type OpenedPartitions,
+} from '@ringwatch/cluster-node';
 import type { BrokerLoad } from '@ringwatch/contracts';
 import { sleep, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { ServiceProcess } from '@ringwatch/service';
-import type { OpenedPartitions } from '../open-partitions.ts';
 
 const DISK_FULL = "the log's disk is full; free space or lower the broker's weight";
 const CPU_WINDOW_MS = 5_000;

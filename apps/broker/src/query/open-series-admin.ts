@@ -1,7 +1,6 @@
 /** Connects the deletion of series to the query thread, the partitions and the metrics. */
-import { SeriesAdmin } from '@ringwatch/cluster-node';
+import { SeriesAdmin, type OpenedPartitions } from '@ringwatch/cluster-node';
 import type { ServiceProcess } from '@ringwatch/service';
-import type { OpenedPartitions } from '../open-partitions.ts';
 import type { ReadPath } from './read-path.ts';
 
 export function openSeriesAdmin(

@@ -1,7 +1,5 @@
 export { HistoryMover } from './history/history-mover.ts';
 export { framesOf } from './history/history-rpc.ts';
-export type { MoveProgress } from './history/move-progress.ts';
-export { openHistory } from './history/open-history.ts';
 
 export { BlockExport } from './backup/block-export.ts';
 export { BlockRestore } from './backup/block-restore.ts';
@@ -9,23 +7,16 @@ export { BlockUploads } from './backup/block-uploads.ts';
 export { ReportRefills } from './backup/report-refills.ts';
 export { settleRestore } from './backup/settle-restore.ts';
 export { adoptBlocks } from './hosting/adopt-blocks.ts';
-export { HostFinder } from './hosting/host-finder.ts';
 export { bootstrapMembers, groupIdOf, initialPartitions } from './hosting/initial-replicas.ts';
 export { openRaft } from './hosting/open-raft.ts';
 export type { PartitionHistory } from './hosting/partition-history.ts';
 export { partOf, PartitionHost } from './hosting/partition-host.ts';
-export { findCopyGapEnd } from './hosting/copy-gaps.ts';
 export { Capacity, CAPACITY_LIMITS, type CapacitySources } from './hosting/capacity.ts';
 export type { LogSpace } from './hosting/log-space.ts';
 export { ReadIndex } from './hosting/read-index.ts';
 export { ReplicaSet } from './hosting/replica-set.ts';
-export {
-  isServing,
-  ReplicaReconciler,
-  type PlacedReplica,
-  type ReplicaHost,
-} from './hosting/replica-reconciler.ts';
-export { startReconciliation, type Reconciliation } from './hosting/start-reconciliation.ts';
+export { isServing, type ReplicaHost } from './hosting/replica-reconciler.ts';
+export { startReconciliation } from './hosting/start-reconciliation.ts';
 
 export { LeaderBalancer } from './load/leader-balancer.ts';
 export { ClusterLoads } from './load/cluster-loads.ts';
@@ -34,13 +25,7 @@ export { LoadRanker } from './load/load-ranker.ts';
 export { BackupAges } from './backup/backup-ages.ts';
 export { sizePlan, type SizedPlan } from './load/partition-moves.ts';
 
-export {
-  checkName,
-  nameIn,
-  openClusterFile,
-  saveClusterFile,
-  type ClusterFile,
-} from './membership/cluster-file.ts';
+export { checkName, nameIn, saveClusterFile } from './membership/cluster-file.ts';
 export { ConsulDirectory } from './membership/consul-directory.ts';
 export { CONTROL_GROUP_ID, ControlGroup } from './membership/control-group.ts';
 export { checkGreeting, checkGreetingRequest, checkProposal } from './membership/greeting-checks.ts';
@@ -51,12 +36,7 @@ export type {
   GreetingRequest,
   Proposal,
 } from './membership/greeting-protocol.ts';
-export {
-  openMembership,
-  type Membership,
-  type MembershipOptions,
-  type FoundBy,
-} from './membership/membership.ts';
+export { openMembership, type Membership, type MembershipOptions } from './membership/membership.ts';
 export { OtherBrokers } from './membership/other-brokers.ts';
 export { ROLLBACK_PROBLEM } from './membership/rollback-guard.ts';
 
@@ -64,8 +44,7 @@ export { ClockGuard } from './clock/clock-guard.ts';
 export { numberOf } from './node-id.ts';
 
 export { Recovery } from './recovery/recovery.ts';
-export { recoverLocalPartitions, takeOverControlGroup } from './recovery/remove-members.ts';
-export { withRestartGap } from './recovery/restart-gap.ts';
+export { recoverLocalPartitions } from './recovery/remove-members.ts';
 
 export { toIngestPartitions } from './routing/ingest-partitions.ts';
 export { LeaderPoller } from './routing/leader-poller.ts';
@@ -73,12 +52,11 @@ export { LocalWrites, type HostDescriptions } from './routing/local-writes.ts';
 export { createRouting, type Routing } from './routing/routing.ts';
 export type { WriteRouter } from './routing/write-router.ts';
 export { LeaderFinder, Redirect } from './routing/leader-finder.ts';
-export { PartitionDirectory, type ReplicaLocation } from './routing/partition-directory.ts';
+export { PartitionDirectory } from './routing/partition-directory.ts';
 export { PeerChannels } from './routing/peer-channels.ts';
 export { Peers } from './routing/peers.ts';
 export { ServedPartitions } from './routing/served-partitions.ts';
 
-export { resolveBucket, type BucketEnvironment } from './settings/resolve-bucket.ts';
 export { SettingsCommitter } from './settings/settings-committer.ts';
 export { SettingsHolder } from './settings/settings-holder.ts';
 
@@ -92,8 +70,10 @@ export { FormerStorage } from './losses/former-storage.ts';
 export { CorruptionLog } from './losses/corruption-log.ts';
 export { SeriesAdmin } from './routing/series-admin.ts';
 export { LinkMonitor } from './membership/link-monitor.ts';
-export { listFullStores, WriteAvailability } from './routing/write-availability.ts';
-export { proposeRetention, RetentionAdmin } from './routing/retention-admin.ts';
-export { deleteStoreFolder, StoreRecord } from './store-switch/store-record.ts';
-export { StoreSwitch, type SwitchedStores, type SwitchStatus } from './store-switch/store-switch.ts';
+export { WriteAvailability } from './routing/write-availability.ts';
+export { RetentionAdmin } from './routing/retention-admin.ts';
+export { StoreSwitch } from './store-switch/store-switch.ts';
 export { StoreMove } from './store-move/store-move.ts';
+
+export { openPartitions, type OpenedPartitions } from './storage/open-partitions.ts';
+export type { StorageOptions } from './storage/storage-options.ts';

@@ -15,7 +15,15 @@ export { storageClusterUrl } from './policy/configured-store.ts';
 export type { FormerCluster } from './policy/ports.ts';
 export { ReadFailureLog } from './policy/read-failure-log.ts';
 export { StorageClusters } from './policy/storage-clusters.ts';
-export { adoptMarks, rollupStoreOf, targetOf, WRITES_MAX, type TargetScope } from './policy/store-target.ts';
+export {
+  adoptMarks,
+  rollupStoreOf,
+  targetOf,
+  withSummaries,
+  WRITES_MAX,
+  type SummarisedStore,
+  type TargetScope,
+} from './policy/store-target.ts';
 export type { EmbeddedDatabase } from './embedded/embedded-database.ts';
 export type { RetentionState } from './embedded/retention-state.ts';
 export type { StoreParts } from './embedded/store-parts.ts';

@@ -4,7 +4,10 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import type { SampleSeries } from '@ringwatch/samples';
-import { SealedStore } from './sealed-store.ts';
+import type { PackedTarget } from '@ringwatch/replica/internal';
+import { SealedStore, type SealingGuards } from './sealed-store.ts';
+import { createOpenGuards } from './open-guards.suite.ts';
+import { buildTarget } from './target/build-target.ts';
 
 export const HOUR = 3_600;
 export const DAY = 24 * HOUR;
@@ -23,7 +26,8 @@ export const ROWS_PER_HOUR = 180;
 export interface FixtureStore {
   readonly store: EmbeddedStore;
   readonly sealed: SealedStore;
-  readonly target: ReturnType<SealedStore['targetOf']>;
+  readonly target: PackedTarget;
+  readonly guards: SealingGuards;
 }
 
 /** @param now Unix seconds. */
@@ -34,11 +38,11 @@ export async function openFixtureStore(
   clock: Clock = { ...systemClock, nowMs: () => now * 1_000 },
 ): Promise<FixtureStore> {
   const store = await EmbeddedStore.open({ folder, clock, bytesMax });
-  const sealed = await SealedStore.open({ store, partitionCount: 1 });
-  sealed.isAllowed = () => true;
+  const guards = createOpenGuards();
+  const sealed = await SealedStore.open({ store, partitionCount: 1, guards });
   const settings = { rawRetentionMsOf: () => 0, historyRetentionMsOf: () => RETENTION * 1_000 };
   const scope = { partition: 0, partitions: 1, clusterId: 'fixture', logBytesMax: 1e6, settings };
-  return { store, sealed, target: sealed.targetOf(new Semaphore(1), scope) };
+  return { store, sealed, guards, target: buildTarget(sealed.targetParts(new Semaphore(1), scope)) };
 }
 
 /** The reports change their schema, labels and interval, and some are late. */

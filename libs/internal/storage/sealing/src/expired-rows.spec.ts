@@ -22,7 +22,7 @@ const HOST = 'web-0';
 
 async function open() {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-expired-rows-'));
-  const { store, sealed, target } = await openFixtureStore(folder, NOW);
+  const { store, sealed, guards, target } = await openFixtureStore(folder, NOW);
   onTestFinished(() => store.close().then(() => rmSync(folder, { recursive: true })));
   const flush = async (from: number, to: number, accepted = KEPT_DAY + HOUR, logTime = NOW) => {
     const options = {
@@ -41,7 +41,7 @@ async function open() {
     const rollups = pages.flatMap(({ bytes }) => new RollupPage(bytes).rollupsOf(0));
     return { reports: hours.map(({ reports }) => reports), samples: rollups.map(({ count }) => count) };
   };
-  return { store, sealed, target, flush, countRolledUp };
+  return { store, sealed, guards, target, flush, countRolledUp };
 }
 
 const WHOLE_HOUR = { reports: [ROWS_PER_HOUR], samples: [ROWS_PER_HOUR] };
@@ -65,12 +65,12 @@ test('rows that had expired before the log accepted them are not stored', async 
 });
 
 test('an expired block waits for the part of its hour that is still in the log', async () => {
-  const { sealed, flush, countRolledUp } = await open();
+  const { sealed, guards, flush, countRolledUp } = await open();
   await flush(0, ROWS_PER_HOUR / 2);
-  sealed.unflushedFrom = () => KEPT_DAY + HOUR / 2;
+  guards.unflushedFrom = () => KEPT_DAY + HOUR / 2;
   await sealed.maintain();
   await flush(ROWS_PER_HOUR / 2, ROWS_PER_HOUR);
-  sealed.unflushedFrom = () => Infinity;
+  guards.unflushedFrom = () => Infinity;
   await sealed.maintain();
   expect(await countRolledUp()).toEqual(WHOLE_HOUR);
   expect(sealed.history.rawBlocks).toEqual([]);
@@ -96,12 +96,12 @@ test('an expired block waits for the rows that are flushed during its pass', asy
 test.each([0, ROWS_PER_HOUR / 2])(
   "rows that are flushed before the log's time has advanced join the %d earlier rows of their hour",
   async (earlier) => {
-    const { sealed, flush, countRolledUp } = await open();
+    const { sealed, guards, flush, countRolledUp } = await open();
     if (earlier > 0) await flush(0, earlier);
-    sealed.unflushedFrom = () => KEPT_DAY + HOUR / 2;
+    guards.unflushedFrom = () => KEPT_DAY + HOUR / 2;
     await sealed.maintain();
     await flush(earlier, ROWS_PER_HOUR, KEPT_DAY + HOUR, KEPT_DAY + HOUR);
-    sealed.unflushedFrom = () => Infinity;
+    guards.unflushedFrom = () => Infinity;
     await sealed.maintain();
     expect(await countRolledUp()).toEqual(WHOLE_HOUR);
   },

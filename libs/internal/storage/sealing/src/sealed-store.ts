@@ -21,7 +21,6 @@ import {
   type RetentionState,
   type TargetScope,
 } from '@ringwatch/metrics-store/internal';
-import type { PackedTarget } from '@ringwatch/replica/internal';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { BlockTransfer } from './block-transfer.ts';
 import { EmbeddedWindows } from './embedded-windows.ts';
@@ -31,14 +30,25 @@ import { openCatalogues } from './open-catalogues.ts';
 import { SealedHistory } from './sealed-history.ts';
 import { BlockUploader } from './buckets/block-uploader.ts';
 import { sealedEndMs } from './target/host-blocks.ts';
-import { withBlocks } from './target/sealed-target.ts';
+import type { SealedParts } from './target/build-target.ts';
 
 export const BLOCKS_FOLDER = 'blocks';
 const TICK_MS = 1_000;
 
+/** The facts from the broker's logs that decide whether history may be sealed or deleted. */
+export interface SealingGuards {
+  /** Whether new blocks may be written. Earlier releases cannot read them. */
+  isAllowed(): boolean;
+  /** The partition's log has no unflushed data before the returned time, in Unix seconds. 0 if unknown. */
+  unflushedFrom(partition: number): number;
+  /** False while a starting replica may have a route with a bucket in the part of its log that it lacks. */
+  knowsRoutes(partition: number): boolean;
+}
+
 export interface SealedStoreOptions {
   readonly store: EmbeddedStore;
   readonly partitionCount: number;
+  readonly guards: SealingGuards;
   /** A module that imports `@ringwatch/sealing/worker`. Without it, jobs run on the calling thread. */
   readonly workerUrl?: URL;
   /** The retention of a host's history, for which a loss is reported. Default: that of rollups. */
@@ -51,13 +61,9 @@ export interface SealedStoreOptions {
 }
 
 export class SealedStore {
-  /** Whether new blocks may be written. Earlier releases cannot read them. */
-  isAllowed = (): boolean => false;
-  /** The partition's log has no unflushed data before the returned time, in Unix seconds. */
-  unflushedFrom = (_partition: number): number => Infinity;
   /** While a shared bucket fails, a store above its size limit refuses writes. */
   isBucketFailing = (): boolean => false;
-  readonly uploader: BlockUploader = new BlockUploader(this);
+  readonly uploader: BlockUploader;
   readonly transfer: BlockTransfer;
   readonly #database: EmbeddedDatabase;
   readonly #retention: RetentionState;
@@ -73,7 +79,7 @@ export class SealedStore {
     readonly buckets: BucketSet,
     readonly history: SealedHistory,
   ) {
-    const { store, workerUrl, onCorrupt = () => undefined } = options;
+    const { store, guards, workerUrl, onCorrupt = () => undefined } = options;
     const { database, tables, retention } = store.parts;
     const inline: JobRunner = {
       run: (job) => runBlockJob(history.reader.bucket, job),
@@ -84,6 +90,7 @@ export class SealedStore {
     this.transfer = new BlockTransfer(history, join(database.folder, BLOCKS_FOLDER), (job) =>
       runner.run(job),
     );
+    this.uploader = new BlockUploader(this, (partition) => guards.knowsRoutes(partition));
     this.#database = database;
     this.#retention = retention;
     this.#windows = new EmbeddedWindows(tables);
@@ -96,8 +103,8 @@ export class SealedStore {
       runner,
       spareBytes: options.spareBytes ?? (() => spareBytesIn(database.folder)),
       awaitsUpload: (block) => this.uploader.awaitsUpload(block),
-      isAllowed: () => this.isAllowed(),
-      unflushedFrom: (partition) => this.unflushedFrom(partition),
+      isAllowed: () => guards.isAllowed(),
+      unflushedFrom: (partition) => guards.unflushedFrom(partition),
       retentionMs: options.retentionMs ?? (() => ROLLUP_RETENTION_MS),
       isPaused: (partition) => this.#isPaused(partition),
     });
@@ -146,7 +153,8 @@ export class SealedStore {
 
   /** How much settled history is not sealed yet. */
   get backlogSeconds(): number {
-    return this.isAllowed() ? Math.max(0, this.#maintenance.settledUntil - this.#windows.oldest('raw')) : 0;
+    if (!this.options.guards.isAllowed()) return 0;
+    return Math.max(0, this.#maintenance.settledUntil - this.#windows.oldest('raw'));
   }
 
   /** Returns the end of the raw history, or undefined if there is none. */
@@ -155,49 +163,39 @@ export class SealedStore {
     return endMs > 0 ? endMs : undefined;
   }
 
-  /** As `targetOf` of the store, with the blocks. */
-  targetOf(slots: Semaphore, scope: TargetScope): PackedTarget {
+  /** Returns the parts of a partition's target, for `buildTarget`. */
+  targetParts(slots: Semaphore, scope: TargetScope): SealedParts {
     const { history } = this;
+    const { store, guards } = this.options;
     const { partition } = scope;
-    const reports: TargetScope['reports'] = { range: (...request) => target.range(...request) };
     const deleteSealed: TargetScope['deleteSealed'] = (...deletion) => history.delete(partition, ...deletion);
-    const windows = targetOf(
-      { store: this.options.store, slots },
-      { ...scope, reports, deleteSealed },
-    ) as PackedTarget;
     const viewBlocks = (): BlockView => ({
       ...history.viewOf(partition),
       unsealedFrom: (resolution) => this.#windows.oldest(resolution),
       unrolledFrom: history.expiredWrites.rangeOf(partition).start,
       keptSince: this.#retention.keptSince,
     });
-    const target = withBlocks(this.#withBackpressure(windows), {
-      history,
-      partition,
-      viewBlocks,
-      isSealing: () => this.isAllowed(),
-    });
-    return target;
-  }
-
-  #withBackpressure(windows: PackedTarget): PackedTarget {
-    const unlessFull = async <T>(write: () => Promise<T>): Promise<T> => {
-      const { bytesMax } = this.#retention;
-      if (!this.isBucketFailing() || this.#retention.historyBytes <= bytesMax) return write();
-      const detail =
-        `cannot write history: the store has reached its limit of ${bytesMax} bytes while a bucket is ` +
-        'failing; repair the bucket, raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX), or shorten the ' +
-        'retention and run ringwatch retention apply';
-      throw new Fault('resource_exhausted', detail);
-    };
     return {
-      ...windows,
-      write: (...request) => unlessFull(() => windows.write(...request)),
-      samples: {
-        ...windows.samples,
-        write: (...request) => unlessFull(() => windows.samples.write(...request)),
+      windows: targetOf({ store, slots }, { ...scope, deleteSealed }),
+      summaries: { store, scope },
+      blocks: {
+        history,
+        partition,
+        viewBlocks,
+        isSealing: () => guards.isAllowed(),
+        checkCapacity: () => this.#checkCapacity(),
       },
     };
+  }
+
+  #checkCapacity(): void {
+    const { bytesMax } = this.#retention;
+    if (!this.isBucketFailing() || this.#retention.historyBytes <= bytesMax) return;
+    const detail =
+      `cannot write history: the store has reached its limit of ${bytesMax} bytes while a bucket is ` +
+      'failing; repair the bucket, raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX), or shorten the ' +
+      'retention and run ringwatch retention apply';
+    throw new Fault('resource_exhausted', detail);
   }
 
   /** Removes some hosts from a local block, unless the block has been replaced or is being repaired. */

@@ -14,6 +14,7 @@ import type { Report } from '@ringwatch/metrics';
 import { reportOf } from '@ringwatch/metrics/internal';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import type { HostSeries } from '@ringwatch/samples';
+import type { PackedTarget } from '@ringwatch/replica/internal';
 import { afterEach, expect, test, vi } from 'vitest';
 import { IS_FULL, seedList } from '../../../../../tools/services/seeds.mjs';
 import { EmbeddedWindows } from './embedded-windows.ts';
@@ -21,6 +22,8 @@ import { HistoryModel, HOUR, ORIGIN, RETENTION } from './history-model.suite.ts'
 import { Compactor } from './jobs/compactor.ts';
 import { SealedHistory } from './sealed-history.ts';
 import { SealedStore } from './sealed-store.ts';
+import { createOpenGuards } from './open-guards.suite.ts';
+import { buildTarget } from './target/build-target.ts';
 
 // oxlint-disable-next-line typescript/unbound-method
 const deleteFromBlocks = SealedHistory.prototype.delete;
@@ -36,7 +39,7 @@ class Model extends HistoryModel {
   clock: GuardedClock | undefined;
   store!: EmbeddedStore;
   sealed!: SealedStore;
-  target!: ReturnType<SealedStore['targetOf']>;
+  target!: PackedTarget;
   constructor(
     seed: number,
     readonly folder: string,
@@ -58,16 +61,18 @@ class Model extends HistoryModel {
       store: this.store,
       partitionCount: 1,
       wrapBucket: (bucket) => this.#disturb(bucket),
+      guards: createOpenGuards(),
     });
-    this.sealed.isAllowed = () => true;
     const settings = { rawRetentionMsOf: () => 0, historyRetentionMsOf: () => RETENTION * 1_000 };
-    this.target = this.sealed.targetOf(new Semaphore(1), {
-      partition: 0,
-      partitions: 1,
-      clusterId: 'c',
-      logBytesMax: 1e6,
-      settings,
-    });
+    this.target = buildTarget(
+      this.sealed.targetParts(new Semaphore(1), {
+        partition: 0,
+        partitions: 1,
+        clusterId: 'c',
+        logBytesMax: 1e6,
+        settings,
+      }),
+    );
   }
 
   async send(reports: readonly Report[], samples: HostSeries) {

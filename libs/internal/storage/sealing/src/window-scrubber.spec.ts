@@ -12,6 +12,8 @@ import { readPage } from '@ringwatch/samples';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { SealedStore } from './sealed-store.ts';
+import { createOpenGuards } from './open-guards.suite.ts';
+import { buildTarget } from './target/build-target.ts';
 
 const NOW = 1_700_010_000;
 const HOSTS = ['web-0', 'web-1', 'web-2', 'web-3'];
@@ -23,11 +25,15 @@ let copies = 0;
 async function open(folder: string) {
   const store = await EmbeddedStore.open({ folder, clock: { ...systemClock, nowMs: () => NOW * 1_000 } });
   const findings: string[] = [];
-  const sealed = await SealedStore.open({ store, partitionCount: 1, onCorrupt: (one) => findings.push(one) });
-  sealed.isAllowed = () => true;
+  const sealed = await SealedStore.open({
+    store,
+    partitionCount: 1,
+    onCorrupt: (one) => findings.push(one),
+    guards: createOpenGuards(),
+  });
   const settings = { rawRetentionMsOf: () => 0, historyRetentionMsOf: () => 86_400_000 };
   const scope = { partition: 0, partitions: 1, clusterId: 'c', logBytesMax: 1e6, settings };
-  const target = sealed.targetOf(new Semaphore(1), scope);
+  const target = buildTarget(sealed.targetParts(new Semaphore(1), scope));
   const read = async () => {
     const counts: number[] = [];
     const gaps: string[] = [];

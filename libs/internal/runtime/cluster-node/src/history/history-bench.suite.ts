@@ -13,7 +13,7 @@ import { EmbeddedPartitions, targetOf } from '@ringwatch/metrics-store/internal'
 import { PartitionState, type HostRecord } from '@ringwatch/partition';
 import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import type { TargetWrite } from '@ringwatch/replica';
-import { SealedStore } from '@ringwatch/sealing';
+import { buildTarget, SealedStore } from '@ringwatch/sealing';
 import { HistoryMover, type HistoryMoverOptions } from './history-mover.ts';
 import { framesOf } from './history-rpc.ts';
 import type { MovedReplica } from './moved-replica.ts';
@@ -136,8 +136,11 @@ export class BenchBroker {
     const { state, call, clock } = this.bench;
     this.store = await EmbeddedStore.open(this.options);
     if (this.bench.hasBlocks) {
-      this.sealed = await SealedStore.open({ store: this.store, partitionCount: 2 });
-      this.sealed.isAllowed = () => true;
+      this.sealed = await SealedStore.open({
+        store: this.store,
+        partitionCount: 2,
+        guards: { isAllowed: () => true, unflushedFrom: () => Infinity, knowsRoutes: () => true },
+      });
       this.sealed.history.partitionOf = partitionOf;
     }
     this.partitions = new EmbeddedPartitions(this.store, {
@@ -153,7 +156,9 @@ export class BenchBroker {
     const settings = { rawRetentionMsOf: () => RETENTION_MS, historyRetentionMsOf: () => RETENTION_MS };
     const scope = { partition, partitions: 2, clusterId: 'c', logBytesMax: 1e6, settings };
     const slots = new Semaphore(2);
-    return this.sealed?.targetOf(slots, scope) ?? targetOf({ store: this.store, slots }, scope);
+    const { store } = this;
+    const parts = this.sealed?.targetParts(slots, scope);
+    return buildTarget(parts ?? { windows: targetOf({ store, slots }, scope), summaries: { store, scope } });
   }
 
   start(): void {

@@ -101,3 +101,8 @@ export async function deleteStoreFolder(folder: string): Promise<void> {
   // The folder stays if it is a mount point, or has other files.
   await rmdir(folder).catch(() => undefined);
 }
+
+/** Returns the folder of the embedded store. */
+export function storeFolderIn(dataDir: string): string {
+  return join(dataDir, 'store');
+}

@@ -13,7 +13,7 @@ import { testServer } from '../../../../../../tools/services/index.mjs';
 import { EmbeddedStore } from '../index.ts';
 import { allPages, pointsOf, seriesOf } from '../page-store.suite.ts';
 import { ConfiguredStore } from '../policy/configured-store.ts';
-import { targetOf } from '../policy/store-target.ts';
+import { targetOf, withSummaries } from '../policy/store-target.ts';
 
 const DAY_MS = 86_400_000;
 /** The start of a past hour, in Unix seconds. Rollups are built per day, so no midnight follows soon. */
@@ -48,7 +48,8 @@ async function open(kind: 'embedded' | (typeof REDIS)[number]) {
   await vi.waitFor(() => store.identity(), { timeout: 30_000 });
   const settings = { rawRetentionMsOf: () => DAY_MS, historyRetentionMsOf: () => DAY_MS };
   const scope = { partition: 0, partitions: 1, clusterId: 'c', logBytesMax: 1e6, settings };
-  const target = targetOf({ store, slots: new Semaphore(1) }, scope) as PackedTarget;
+  const windows = targetOf({ store, slots: new Semaphore(1) }, scope);
+  const target = (windows.packed ? withSummaries(windows, store, scope) : windows) as PackedTarget;
   const metricsOf = async (hostId = 'a') => {
     const { reports, unreadable } = await target.range(hostId, 0, Infinity, 10_000);
     expect(unreadable).toEqual([]);

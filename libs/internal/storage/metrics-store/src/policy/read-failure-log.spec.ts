@@ -10,7 +10,7 @@ import { EmbeddedStore } from '../index.ts';
 import { FOR_A_DAY, scrapesOf, SetClock } from '../page-store.suite.ts';
 import { ReadFailureLog, WARNING_INTERVAL_MS } from './read-failure-log.ts';
 import { StorageClusters } from './storage-clusters.ts';
-import { targetOf, type TargetScope } from './store-target.ts';
+import { targetOf, withSummaries, type TargetScope } from './store-target.ts';
 
 const EVERYTHING = { start: 0, end: Infinity };
 const SCOPE: TargetScope = {
@@ -36,7 +36,9 @@ function unconfiguredTarget(tier: string): Target {
     settings: { storageCluster: () => undefined, codecOf: () => undefined, onChange: () => undefined },
     logger: new MemoryLogger(),
   });
-  return targetOf(clusters.get(tier), SCOPE);
+  const opened = clusters.get(tier);
+  const windows = targetOf(opened, SCOPE);
+  return opened.store.isPacked ? withSummaries(windows, opened.store, SCOPE) : windows;
 }
 
 const READS: Record<string, (target: Target) => Promise<unknown> | undefined> = {

@@ -7,7 +7,7 @@ import type { LocalMarks, SharedMarks, Target } from '@ringwatch/replica/interna
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { EmbeddedStore } from '../index.ts';
 import { StorageClusters } from './storage-clusters.ts';
-import { adoptMarks, targetOf, type TargetScope } from './store-target.ts';
+import { adoptMarks, targetOf, withSummaries, type TargetScope } from './store-target.ts';
 
 const MIB = 1024 * 1024;
 const HOUR_MS = 3_600_000;
@@ -30,8 +30,11 @@ async function openEmbedded() {
     await store.close();
     await rm(folder, { recursive: true });
   });
-  const target = (partition = 1) =>
-    targetOf({ store, slots: new Semaphore(1) }, { ...SCOPE, partition }) as Target & LocalMarks;
+  const target = (partition = 1) => {
+    const scope = { ...SCOPE, partition };
+    const windows = targetOf({ store, slots: new Semaphore(1) }, scope);
+    return withSummaries(windows, store, scope) as Target & LocalMarks;
+  };
   return { store, target };
 }
 
@@ -43,7 +46,7 @@ function unconnectedClusters(): StorageClusters {
 }
 
 describe('the embedded store', () => {
-  async function withSummaries() {
+  async function openSummarised() {
     const target = (await openEmbedded()).target();
     const windows = [WINDOW, WINDOW + 600];
     const write = (timestamp: number, retentionMs = DAY_MS) =>
@@ -60,19 +63,19 @@ describe('the embedded store', () => {
   }
 
   test('a write invalidates the summary of its window only', async () => {
-    const { write, missing } = await withSummaries();
+    const { write, missing } = await openSummarised();
     expect(await write(WINDOW + 601)).toEqual(['written']);
     expect(await missing()).toEqual([WINDOW + 600]);
   });
 
   test('a retried write invalidates too, because the first attempt may have failed halfway', async () => {
-    const { write, missing } = await withSummaries();
+    const { write, missing } = await openSummarised();
     expect(await write(WINDOW)).toEqual(['duplicate']);
     expect(await missing()).toEqual([WINDOW]);
   });
 
   test('an expired report invalidates nothing', async () => {
-    const { write, missing } = await withSummaries();
+    const { write, missing } = await openSummarised();
     expect(await write(WINDOW + 1, 1_000)).toEqual(['expired']);
     expect(await missing()).toEqual([]);
   });
@@ -109,7 +112,8 @@ describe('Redis', () => {
   test('each tier has its own retention and write size, and only the packed tier has summaries', () => {
     const clusters = unconnectedClusters();
     const raw = targetOf(clusters.get('eu'), SCOPE);
-    const packed = targetOf(clusters.get('eu/packed'), SCOPE);
+    const tier = clusters.get('eu/packed');
+    const packed = withSummaries(targetOf(tier, SCOPE), tier.store, SCOPE);
     expect(raw).toMatchObject({ id: 'eu', scope: 'shared', writeBytes: 8 * MIB });
     expect(packed).toMatchObject({ id: 'eu/packed', scope: 'shared', writeBytes: MIB, gatherMs: 600_000 });
     expect([raw.retentionMs('a'), packed.retentionMs('a')]).toEqual([HOUR_MS, DAY_MS]);

@@ -26,8 +26,6 @@ export interface TargetScope {
   /** The log limit of all partitions together. */
   readonly logBytesMax: number;
   readonly settings: RetentionSettings;
-  /** The reports from which summaries are built, if the store has only some of them. */
-  readonly reports?: Pick<MetricsStore, 'range'>;
   /** Runs `deleteWindows`, and deletes the same data from the history that is no longer in the store. */
   readonly deleteSealed?: (
     tombstones: readonly Tombstone[],
@@ -37,7 +35,7 @@ export interface TargetScope {
   readonly before?: FormerCluster | undefined;
 }
 
-type SummarisedStore = EmbeddedStore | ConfiguredStore;
+export type SummarisedStore = EmbeddedStore | ConfiguredStore;
 
 /** Summaries are built one at a time across all partitions, because each reads hundreds of hosts. */
 const summarySlots = new Semaphore(1);
@@ -47,20 +45,31 @@ const rollupSlots = new Semaphore(1);
 /** A partition is never dropped from Redis. */
 const NO_FENCE: PartitionFence = { isDropped: false, run: (work) => work() };
 
-/** Returns the summary operations, and a `write` that invalidates the summaries of the written windows. */
-function withSummaries(
+function fenceOf(store: SummarisedStore, { partition }: TargetScope): PartitionFence {
+  return store instanceof EmbeddedStore ? store.parts.tables.fences.of(partition) : NO_FENCE;
+}
+
+/**
+ * Adds the summary operations, and a `write` that invalidates the summaries of the written windows.
+ * @param history the reports from which summaries are built, if the store has only some of them.
+ */
+export function withSummaries(
+  windows: Target,
   store: SummarisedStore,
-  { partition, partitions, clusterId, reports: history }: TargetScope,
-  fence: PartitionFence,
-): Pick<Target, 'write' | 'summaries'> {
+  scope: TargetScope,
+  history?: Pick<MetricsStore, 'range'>,
+): Target {
+  const { partition, partitions, clusterId } = scope;
+  const fence = fenceOf(store, scope);
   const summaries = (): Summaries => {
     const own = store.summariesOf(partition, `${clusterId}/${partitions}`);
     return history === undefined ? own : new Summaries({ ...own.options, store: history });
   };
   return {
+    ...windows,
     write: (reports, options) =>
       fence.run(async () => {
-        const outcomes = await store.write(reports, options);
+        const outcomes = await windows.write(reports, options);
         await summaries().changed(reports.filter((_, i) => outcomes[i] !== 'expired'));
         return outcomes;
       }),
@@ -121,13 +130,13 @@ function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): SampleR
 }
 
 /**
- * Returns a partition's storage target. Redis is shared by all brokers and stores a watermark. The embedded
- * store is local to this broker and stores its flush marks.
+ * Returns a partition's windows as a target without summaries. Redis is shared by all brokers and stores a
+ * watermark. The embedded store is local to this broker and stores its flush marks.
  */
 export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Target {
   const isEmbedded = store instanceof EmbeddedStore;
   assert(isEmbedded || store instanceof ConfiguredStore, 'any other store uses windowTarget or rawTarget');
-  const fence = isEmbedded ? store.parts.tables.fences.of(scope.partition) : NO_FENCE;
+  const fence = fenceOf(store, scope);
   const marks = isEmbedded ? embeddedMarks(store, scope, fence) : redisMarks(store, scope);
   const tier = { ...scope, slots, marks, id: isEmbedded ? store.kind : store.name };
   if (!isEmbedded && !store.isPacked) {
@@ -139,7 +148,7 @@ export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Target
   }
   return {
     ...windowTarget(store, { ...tier, deleteSeries: seriesDeletionOf(store, scope, fence) }),
-    ...withSummaries(store, scope, fence),
+    write: (reports, options) => fence.run(() => store.write(reports, options)),
     samples: {
       write: (hosts, options) => fence.run(() => store.writeSamples(hosts, options)),
       pages: (hostId, range) => store.pages(hostId, range),

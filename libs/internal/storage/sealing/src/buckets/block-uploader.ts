@@ -24,14 +24,16 @@ interface LocalBlocks {
 }
 
 export class BlockUploader implements HistorySupply {
-  /** False while a starting replica may have a route with a bucket in the part of its log that it lacks. */
-  knowsRoutes = (_partition: number): boolean => true;
   /** The index of the routes under which no host of a block has a bucket. */
   readonly #unrouted = new WeakMap<LiveBlock, number>();
   /** By bucket: the shared blocks that lacked some rows of a block. */
   readonly #uncovered = new WeakMap<LiveBlock, Map<string, string>>();
 
-  constructor(private readonly sealed: LocalBlocks) {}
+  /** @param knowsRoutes see `SealingGuards`. */
+  constructor(
+    private readonly sealed: LocalBlocks,
+    private readonly knowsRoutes: (partition: number) => boolean,
+  ) {}
 
   async transfer(pass: PartitionPass): Promise<number> {
     const { history } = this.sealed;

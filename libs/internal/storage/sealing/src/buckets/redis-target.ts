@@ -1,29 +1,31 @@
-/** Presents a packed tier of Redis and the partition's shared blocks as one storage target. */
+/** Supplies a tier of Redis and the partition's shared blocks as the parts of one storage target. */
 import type { BlockView, Tombstone } from '@ringwatch/history-blocks';
 import { Fault, sleep } from '@ringwatch/kernel';
 import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import { targetOf, type StorageClusters, type TargetScope } from '@ringwatch/metrics-store/internal';
 import { clusterOf } from '@ringwatch/partition';
-import { logNameOf, type PackedTarget, type Target } from '@ringwatch/replica/internal';
+import { logNameOf } from '@ringwatch/replica/internal';
 import { HOUR_MS } from '@ringwatch/samples/internal';
 import type { CatalogueReplica } from '../replica-ports.ts';
 import type { SealedHistory } from '../sealed-history.ts';
-import { withBlocks } from '../target/sealed-target.ts';
+import type { TargetParts } from '../target/build-target.ts';
 
 /** No window of this age is sealed, even by a leader whose clock is half an hour ahead. */
 const UNSETTLED_MS = HOUR_MS;
 const CATALOGUE_WAIT = { ms: 2_000, pollMs: 10 };
 
-/** As `targetOf` of the store. The log itself deletes data from shared blocks. */
-export function redisTargetOf(
-  history: SealedHistory,
+/** The log itself deletes data from shared blocks. @param history undefined for a target without blocks. */
+export function redisTargetParts(
+  history: SealedHistory | undefined,
   clusters: StorageClusters,
   tier: string,
   scope: TargetScope,
-): Target {
+): TargetParts {
   const opened = clusters.get(tier);
   const { store } = opened;
-  if (!store.isPacked) return targetOf(opened, scope);
+  if (!store.isPacked) return { windows: targetOf(opened, scope) };
+  const summaries = { store, scope };
+  if (history === undefined) return { windows: targetOf(opened, scope), summaries };
   const { partition, partitions, clusterId, settings } = scope;
   const replica = (): CatalogueReplica | undefined =>
     history.usesBuckets(partition) ? history.replicaOf(partition) : undefined;
@@ -34,8 +36,6 @@ export function redisTargetOf(
     const windows = listSummarised(tombstones, history, scope, store.windowSeconds);
     await store.summariesOf(partition, `${clusterId}/${partitions}`).changedAt(windows);
   };
-  const reports: TargetScope['reports'] = { range: (...request) => target.range(...request) };
-  const windows = targetOf(opened, { ...scope, reports, deleteSealed }) as PackedTarget;
   const awaitCatalogue = async (hostId: string, start: number): Promise<void> => {
     const own = replica();
     if (own === undefined || start * 1_000 > wallMsOf(history.clock) - UNSETTLED_MS) return;
@@ -59,13 +59,11 @@ export function redisTargetOf(
       keptSince: 0,
     };
   };
-  const target = withBlocks(followReads(windows, awaitCatalogue), {
-    history,
-    partition,
-    viewBlocks,
-    isSealing,
-  });
-  return target;
+  return {
+    windows: targetOf(opened, { ...scope, deleteSealed }),
+    summaries,
+    blocks: { history, partition, viewBlocks, isSealing, afterRead: awaitCatalogue },
+  };
 }
 
 /** The leader may have removed a window whose block this replica does not list yet. */
@@ -80,38 +78,6 @@ async function awaitIndex(history: SealedHistory, partition: number, index: numb
       );
     await sleep(clock, CATALOGUE_WAIT.pollMs);
   }
-}
-
-/** Runs `after` at the end of each read of a host's windows or rollups. */
-function followReads(
-  windows: PackedTarget,
-  after: (hostId: string, start: number) => Promise<void>,
-): PackedTarget {
-  const { packed, samples, summaries, sampleRollups } = windows;
-  const follow = async <T>(hostId: string, start: number, read: Promise<T>): Promise<T> => {
-    const result = await read;
-    await after(hostId, start);
-    return result;
-  };
-  return {
-    ...windows,
-    point: (hostId, time) => follow(hostId, time, windows.point(hostId, time)),
-    range: (hostId, start, ...rest) => follow(hostId, start, windows.range(hostId, start, ...rest)),
-    packed: { chunks: (hostId, range) => follow(hostId, range.start, packed.chunks(hostId, range)) },
-    samples: {
-      ...samples,
-      pages: (hostId, range) => follow(hostId, range.start, samples.pages(hostId, range)),
-    },
-    summaries: {
-      ...summaries,
-      hours: (hostId, start, ...rest) => follow(hostId, start, summaries.hours(hostId, start, ...rest)),
-      readRollups: (hostId, days) => follow(hostId, 0, summaries.readRollups(hostId, days)),
-    },
-    sampleRollups: {
-      ...sampleRollups,
-      pages: (hostId, range) => follow(hostId, range.start, sampleRollups.pages(hostId, range)),
-    },
-  };
 }
 
 /** Returns the starts of the windows whose summaries may have deleted reports. */

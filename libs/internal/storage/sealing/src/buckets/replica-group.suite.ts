@@ -21,7 +21,9 @@ import { SealedStore } from '../sealed-store.ts';
 import { HostBlocks } from '../target/host-blocks.ts';
 import { openSharedHistory, type OpenedHistory } from './open-shared-history.ts';
 import { OwnerChallenges } from './owner-challenges.ts';
-import { redisTargetOf } from './redis-target.ts';
+import { redisTargetParts } from './redis-target.ts';
+import { createOpenGuards } from '../open-guards.suite.ts';
+import { buildTarget } from '../target/build-target.ts';
 
 const QUOTAS = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 1_000 };
 const REAL_CLOCK = { ...systemClock };
@@ -37,6 +39,8 @@ export class ReplicaGroup extends HistoryModel {
   leader!: Node;
   /** The node whose background work runs. */
   running: Node | undefined;
+  /** The node whose replica lacks a part of its log. */
+  starting: Node | undefined;
   folder = '';
   log: Buffer[] = [];
   /** The host `c` has no bucket. */
@@ -275,12 +279,15 @@ export class ReplicaGroup extends HistoryModel {
     const folder = join(this.folder, randomUUID());
     await mkdir(folder);
     const store = await EmbeddedStore.open({ folder, clock: this.storeClock, bytesMax: this.storeBytesMax });
-    const sealed = await SealedStore.open({
+    const sealed: SealedStore = await SealedStore.open({
       store,
       partitionCount: 1,
       wrapBucket: (bucket, { name }) => (name === undefined ? bucket : this.disturbBucket(bucket)),
+      guards: {
+        ...createOpenGuards(),
+        unflushedFrom: () => (this.starting?.sealed === sealed ? 0 : Infinity),
+      },
     });
-    sealed.isAllowed = () => true;
     return { store, sealed };
   }
 
@@ -305,8 +312,8 @@ export class ReplicaGroup extends HistoryModel {
     const scope = { partition: 0, partitions: 1, clusterId, logBytesMax: 1e6, settings: this.retentions };
     const targetOf = (tier: string): Target => ({
       ...(sealed === undefined
-        ? redisTargetOf(opened.history, store, tier, scope)
-        : sealed.targetOf(new Semaphore(1), scope)),
+        ? buildTarget(redisTargetParts(opened.history, store, tier, scope))
+        : buildTarget(sealed.targetParts(new Semaphore(1), scope))),
       gatherMs: 0,
       turn: (work) => this.flushGate?.then(work) ?? work(),
     });

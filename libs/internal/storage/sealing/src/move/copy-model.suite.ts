@@ -11,13 +11,16 @@ import { Fault, Semaphore, silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { Report } from '@ringwatch/metrics';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
-import { StorageClusters, targetOf } from '@ringwatch/metrics-store/internal';
+import { StorageClusters } from '@ringwatch/metrics-store/internal';
 import { reportOf } from '@ringwatch/metrics/internal';
 import type { PackedTarget } from '@ringwatch/replica/internal';
 import type { HostSeries } from '@ringwatch/samples';
 import { expect } from 'vitest';
+import { redisTargetParts } from '../buckets/redis-target.ts';
 import { HistoryModel, HOSTS, HOUR, ORIGIN, RETENTION } from '../history-model.suite.ts';
+import { createOpenGuards } from '../open-guards.suite.ts';
 import { SealedStore } from '../sealed-store.ts';
+import { buildTarget } from '../target/build-target.ts';
 import { HostCopy, type CopyCursor } from './host-copy.ts';
 
 const TIER = 'main/packed';
@@ -48,10 +51,9 @@ export class CopyModel extends HistoryModel {
       clock,
       logger: silentLogger,
     });
-    this.#sealed = await SealedStore.open({ store, partitionCount: 1 });
-    this.#sealed.isAllowed = () => true;
-    this.#source = this.#sealed.targetOf(new Semaphore(1), SCOPE);
-    this.#redis = targetOf(this.#clusters.get(TIER), SCOPE) as PackedTarget;
+    this.#sealed = await SealedStore.open({ store, partitionCount: 1, guards: createOpenGuards() });
+    this.#source = buildTarget(this.#sealed.targetParts(new Semaphore(1), SCOPE));
+    this.#redis = buildTarget(redisTargetParts(undefined, this.#clusters, TIER, SCOPE)) as PackedTarget;
     try {
       for (const tier of ['main', TIER]) await this.#clusters.get(tier).store.identity();
       await this.#fill();

@@ -40,8 +40,6 @@ function createRules(hours: number, hoursOfB = hours): RetentionRules {
 class Model extends ReplicaGroup {
   rules = createRules(48);
   applied: RetentionRules | undefined;
-  /** This node has not caught up with the log. */
-  starting: Node | undefined;
   readonly rows: Row[] = [];
   readonly appliers = new Map<Node, RetentionApplier>();
   override retentions = {
@@ -53,8 +51,7 @@ class Model extends ReplicaGroup {
     const clusterId = randomUUID();
     await super.start(clusterId);
     for (const node of this.nodes) {
-      const { history, store, replica, sealed } = node;
-      if (sealed !== undefined) sealed.unflushedFrom = () => (node === this.starting ? 0 : Infinity);
+      const { history, store, replica } = node;
       const applier = new RetentionApplier({
         history,
         clusterId,

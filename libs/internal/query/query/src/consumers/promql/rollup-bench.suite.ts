@@ -11,7 +11,7 @@ import { EmbeddedStore, RedisHistory } from '@ringwatch/metrics-store';
 import { deleteEmbeddedSeries } from '@ringwatch/metrics-store/internal';
 import { formatLabels, type Series } from '@ringwatch/promql';
 import type { StorageTarget } from '@ringwatch/replica';
-import { SealedStore } from '@ringwatch/sealing';
+import { buildTarget, SealedStore } from '@ringwatch/sealing';
 import { onTestFinished } from 'vitest';
 import { testServer } from '../../../../../../../tools/services/index.mjs';
 import type { PartitionReader } from '../../port/partition-reader.ts';
@@ -81,20 +81,22 @@ export class RollupBench extends TypedBench {
     const sealed = await SealedStore.open({
       store: this.history as EmbeddedStore,
       partitionCount: partitions,
+      guards: { isAllowed: () => true, unflushedFrom: () => Infinity, knowsRoutes: () => true },
     });
     const settings = { rawRetentionMsOf: () => 0, historyRetentionMsOf: () => this.retentionSeconds * 1_000 };
-    sealed.isAllowed = () => true;
     const peer = this.thread({}, this.local, { holdBlocks: () => sealed.history.hold() });
     this.runSealed = (query, signal) => peer.run('sealed', query, signal);
     for (const [partition, { replica }] of this.benches.entries()) {
       const own = replica.targets.soleHistoryOf('')?.target as StorageTarget;
-      const target = sealed.targetOf(new Semaphore(1), {
-        partition,
-        partitions,
-        clusterId: 'log',
-        logBytesMax: 1e9,
-        settings,
-      });
+      const target = buildTarget(
+        sealed.targetParts(new Semaphore(1), {
+          partition,
+          partitions,
+          clusterId: 'log',
+          logBytesMax: 1e9,
+          settings,
+        }),
+      );
       const { summaries, sampleRollups, packed, samples } = target;
       Object.assign(own, {
         chunks: packed.chunks,

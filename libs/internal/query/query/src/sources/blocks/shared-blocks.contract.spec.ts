@@ -13,7 +13,7 @@ import { EntryCache } from '@ringwatch/replica';
 import { MemoryReplicaLog } from '@ringwatch/replica/fake';
 import { PartitionReplica, type Target } from '@ringwatch/replica/internal';
 import { SampleBatch } from '@ringwatch/samples';
-import { openSharedHistory, redisTargetOf } from '@ringwatch/sealing';
+import { buildTarget, openSharedHistory, redisTargetParts } from '@ringwatch/sealing';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { testServer } from '../../../../../../../tools/services/index.mjs';
 import { DAY, TypedBench } from '../../consumers/typed/typed-bench.suite.ts';
@@ -66,7 +66,7 @@ async function openReplica(storage: Awaited<ReturnType<typeof openStorage>>, par
   const { history, shared, clusters, clusterId, stalled } = storage;
   const scope = { partition, partitions: PARTITIONS, clusterId, logBytesMax: 1e6, settings: RETENTIONS };
   const targetOf = (tier: string): Target => ({
-    ...redisTargetOf(history, clusters, tier, scope),
+    ...buildTarget(redisTargetParts(history, clusters, tier, scope)),
     gatherMs: 0,
     turn: (work) => vi.waitUntil(() => !stalled.has(tier.replace('/packed', '')), POLLING).then(work),
   });

@@ -1,7 +1,10 @@
 /** Connects applied retentions to the broker's stores, partitions and settings. */
-import { proposeRetention, type ControlGroup, type ReplicaSet } from '@ringwatch/cluster-node';
 import { RetentionApplier } from '@ringwatch/sealing';
-import type { OpenedStores, OpenStoresOptions } from '../open-stores.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
+import type { ControlGroup } from '../membership/control-group.ts';
+import { proposeRetention } from '../routing/retention-admin.ts';
+import type { OpenedStores } from './open-stores.ts';
+import type { StorageOptions } from './storage-options.ts';
 
 interface RetentionParts extends Pick<OpenedStores, 'lifetimesOf' | 'blocks'> {
   readonly partitions: Pick<ReplicaSet, 'clusterId' | 'local'>;
@@ -11,7 +14,7 @@ interface RetentionParts extends Pick<OpenedStores, 'lifetimesOf' | 'blocks'> {
 /** Call it before the background work on blocks starts. */
 export function startRetentionApplier(
   { lifetimesOf, blocks, partitions, control }: RetentionParts,
-  { settings, logger }: OpenStoresOptions,
+  { settings, logger }: StorageOptions,
 ): RetentionApplier {
   const applier = new RetentionApplier({
     history: blocks,

@@ -1,66 +1,43 @@
 /** Opens the broker's store, its log and its Raft groups, and applies their logs. */
-import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import { getHeapStatistics } from 'node:v8';
-import type { StorePhase } from '@ringwatch/cluster/internal';
-import {
-  ClusterLosses,
-  ControlGroup,
-  createRouting,
-  findCopyGapEnd,
-  HostFinder,
-  LinkMonitor,
-  listFullStores,
-  openHistory,
-  openRaft,
-  PartitionHost,
-  PeerChannels,
-  Peers,
-  planMemory,
-  ReadIndex,
-  RetentionAdmin,
-  startReconciliation,
-  takeOverControlGroup,
-  withRestartGap,
-  type CorruptionLog,
-  type HistoryMover,
-  type LogSpace,
-  type MemoryPlan,
-  type Reconciliation,
-  type ReplicaSet,
-  type Routing,
-  type StoreSwitch,
-} from '@ringwatch/cluster-node';
-import { toFault, type Clock } from '@ringwatch/kernel';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { RESERVE_FRACTION } from '@ringwatch/kernel/internal/shares';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import type { StorageClusters } from '@ringwatch/metrics-store/internal';
-import { migrationGap, migrationSettings, type LegacyFolder, type Migration } from '@ringwatch/migration';
-import type { PartitionSettings } from '@ringwatch/partition';
-import { OTHER_HOSTS_FACTOR } from '@ringwatch/partition/internal';
+import { migrationGap, migrationSettings, type Migration } from '@ringwatch/migration';
 import type { RetentionHistory } from '@ringwatch/query';
 import type { RaftThread } from '@ringwatch/raft-node';
 import type { Missing } from '@ringwatch/replica';
-import type { ReplicaOptions } from '@ringwatch/replica/internal';
 import type { SealedHistory, SealedStore, SharedHistory } from '@ringwatch/sealing';
-import { processNameOf, readMemoryLimit } from '@ringwatch/service/internal';
-import type { Certificates } from '@ringwatch/tls';
-import { channelCredentials } from '@ringwatch/tls/grpc';
-import { withPeerNames } from './cluster/peer-logger.ts';
-import { hasOthers } from './config.ts';
-import { openStores, type OpenStoresOptions } from './open-stores.ts';
-import { openRetentionHistory } from './query/retention-file.ts';
-import type { SettingsHolder } from './settings.ts';
+import type { HistoryMover } from '../history/history-mover.ts';
+import { openHistory } from '../history/open-history.ts';
+import { findCopyGapEnd } from '../hosting/copy-gaps.ts';
+import { HostFinder } from '../hosting/host-finder.ts';
+import type { LogSpace } from '../hosting/log-space.ts';
+import type { MemoryPlan } from '../hosting/memory-plan.ts';
+import { PartitionHost } from '../hosting/partition-host.ts';
+import { ReadIndex } from '../hosting/read-index.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
+import { startReconciliation, type Reconciliation } from '../hosting/start-reconciliation.ts';
+import { ClusterLosses } from '../losses/cluster-losses.ts';
+import type { CorruptionLog } from '../losses/corruption-log.ts';
+import type { ControlGroup } from '../membership/control-group.ts';
+import { LinkMonitor } from '../membership/link-monitor.ts';
+import { PeerChannels } from '../routing/peer-channels.ts';
+import { Peers } from '../routing/peers.ts';
+import { RetentionAdmin } from '../routing/retention-admin.ts';
+import { createRouting, type Routing } from '../routing/routing.ts';
+import { listFullStores } from '../routing/write-availability.ts';
+import type { StoreSwitch } from '../store-switch/store-switch.ts';
+import { withPeerNames } from '../membership/peer-logger.ts';
 import { startMigration } from './legacy/start-migration.ts';
-import { startRetentionApplier } from './retention/open-retention.ts';
-import { logShortHostRetention } from './retention/host-retention-warning.ts';
-import { openSwitch } from './stores/open-switch.ts';
-
-/** A bundled broker has its worker files beside it. Otherwise the library uses its own worker. */
-const WORKER = new URL('./raft-worker.js', import.meta.url);
-/** The name of the main Redis target in the partitions' logs. */
-const REDIS_TARGET: MetricsStore['kind'] = 'redis';
+import { LogGuards } from './log-guards.ts';
+import { openControlLog } from './open-control-log.ts';
+import { startRetentionApplier } from './open-retention.ts';
+import { openStores } from './open-stores.ts';
+import { openSwitch } from './open-switch.ts';
+import { partitionSettings } from './partition-settings.ts';
+import { openRetentionHistory } from './retention-file.ts';
+import type { StorageOptions } from './storage-options.ts';
 
 export interface OpenedPartitions {
   readonly host: PartitionHost;
@@ -93,41 +70,25 @@ export interface OpenedPartitions {
   close(): Promise<void>;
 }
 
-export interface OpenPartitionsOptions extends OpenStoresOptions {
-  readonly certificates: Certificates | undefined;
-  readonly legacyFolder: LegacyFolder | undefined;
-  readonly clock: Clock;
-  readonly onSampleConflict?: ReplicaOptions['onSampleConflict'];
-}
-
 /**
  * @throws {Fault} `data_loss` if the log is corrupt, `unavailable` if the embedded store cannot be opened.
  */
-export async function openPartitions(options: OpenPartitionsOptions): Promise<OpenedPartitions> {
-  const { config, membership, legacyFolder, settings, clock, logger } = options;
+export async function openPartitions(options: StorageOptions): Promise<OpenedPartitions> {
+  const { config, membership, legacyFolder, settings, memory, credentials, clock, logger } = options;
   const guardedClock = options.clockGuard.clock;
   const { logBytesMax, retainedMs, hostRetentionMs } = config;
-  logShortHostRetention(settings, hostRetentionMs, logger);
-  const memory = planMemory({
-    memoryBytes: config.memoryBytes ?? readMemoryLimit(),
-    heapBytes: getHeapStatistics().heap_size_limit,
-    headBytes: config.queryHeadBytes,
-    logCacheBytes: config.cacheBytesMax,
-  });
   const { founding, nodeId, recordLogExists, others } = membership;
-  const stores = await openStores(options);
+  const guards = new LogGuards(settings);
+  const stores = await openStores(options, guards);
   const { current, blocks, shared, clusters, corruption, targetAt, lifetimesOf, closeStores } = stores;
   const { store, sealed } = current();
-  const credentials = channelCredentials(options.certificates);
   const addressOf = (node: number): string | undefined => others.addressOf(node, 'grpc');
-  const [peers, channels] = [new Peers({ clock, addressOf, credentials }), new PeerChannels(credentials)];
+  const peers = new Peers({ clock, addressOf, credentials });
+  const channels = new PeerChannels(credentials);
   try {
     const { raft, control } = await openControlLog(options);
+    guards.control = control;
     const clusterGap = (): Missing | undefined => migrationGap(control.state.members.values());
-    // A migration reads the store without its blocks.
-    if (sealed !== undefined)
-      sealed.isAllowed = () =>
-        hasFeature(control.state.clusterVersion, 'historyBlocks') && clusterGap() === undefined;
     const self = membership.member.id;
     const state = (): ControlGroup['state'] => control.state;
     const peering = { state, channels, credentials, clock: guardedClock };
@@ -149,8 +110,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       nodeId,
       self,
       state,
-      target: (partition) =>
-        withRestartGap(targetAt(partition), () => control.state.copies?.restartedAtMs(partition)),
+      target: (partition) => targetAt(partition),
       otherTarget: targetAt,
       nextStore,
       pastRetentionsOf: (hostId) => retention.pastOf(hostId),
@@ -166,6 +126,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       onReplica: stores.attach,
     });
     const { partitions, logSpace, seriesBudget } = host;
+    guards.partitions = partitions;
     const routing = createRouting(partitions, {
       routing: { peers, channels, addressOf, state },
       nodeId,
@@ -194,12 +155,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     }));
     copying.start(partitions);
     const applier = startRetentionApplier({ lifetimesOf, blocks, partitions, control }, options);
-    const hasCaughtUp = (partition: number): boolean => partitions.local.get(partition)?.hasCaughtUp ?? false;
-    if (sealed !== undefined) {
-      sealed.unflushedFrom = (partition) => partitions.local.get(partition)?.unflushedFrom ?? Infinity;
-      sealed.uploader.knowsRoutes = (partition) => !settings.hasBuckets || hasCaughtUp(partition);
-      sealed.start();
-    }
+    const hasCaughtUp = (partition: number): boolean => guards.hasCaughtUp(partition);
+    sealed?.start();
     shared.start(hasCaughtUp);
     storeSwitch.start(() => [...partitions.local.keys()].every(hasCaughtUp));
     const openTiers = () =>
@@ -273,62 +230,9 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
   }
 }
 
-/** Opens the log and the control group, which supplies the names of peers for Raft's log lines. */
-async function openControlLog(
-  options: OpenPartitionsOptions,
-): Promise<Pick<OpenedPartitions, 'raft' | 'control'>> {
-  let control: ControlGroup | undefined = undefined;
-  const logger = withPeerNames(options.logger, () => control?.state);
-  const raft = await openLog({ ...options, logger });
-  control = await openControl(raft, options);
-  return { raft, control };
-}
-
-async function openLog(options: OpenPartitionsOptions): Promise<RaftThread> {
-  const { config, membership, logger, onBroken } = options;
-  const { founding, nodeId, others } = membership;
-  const raft = await openRaft({
-    nodeId,
-    clusterId: founding.clusterId,
-    dataDir: config.dataDir,
-    logBytesMax: config.logBytesMax,
-    host: config.peerListen ?? config.listen,
-    port: hasOthers(config) ? config.raftPort : 0,
-    certificatesFolder: config.certificates,
-    onRefused: (why, what) => options.certificates?.refused(why, what),
-    logger,
-    onBroken,
-    ...(existsSync(WORKER) && { workerUrl: WORKER }),
-  });
-  // Set the peers first: a node rejects unknown peers, which then back off before they reconnect.
-  await raft.setPeers(others.raftAddresses);
-  // The call fails if Raft has stopped or an address is invalid.
-  others.watch((addresses) => {
-    raft
-      .setPeers(addresses)
-      .catch((error: unknown) => logger.debug({ fault: toFault(error).message }, 'cannot update Raft peers'));
-  });
-  return raft;
-}
-
-async function openControl(raft: RaftThread, options: OpenPartitionsOptions): Promise<ControlGroup> {
-  try {
-    const control = await ControlGroup.open(raft, options);
-    const { before, member, nodeId } = options.membership;
-    if (before !== undefined)
-      await takeOverControlGroup(control, member.id, { nodeId, clock: options.clock });
-    // Partitions open afterwards, so they never flush with the defaults or with superseded settings.
-    options.settings.inForce.follow(control);
-    return control;
-  } catch (error) {
-    await raft.close();
-    throw error;
-  }
-}
-
 function monitorLinks(
   { raft, control, partitions, peers }: Pick<OpenedPartitions, 'raft' | 'control' | 'partitions' | 'peers'>,
-  { membership: { nodeId, others }, clock, logger }: OpenPartitionsOptions,
+  { membership: { nodeId, others }, clock, logger }: StorageOptions,
 ): LinkMonitor {
   const links = new LinkMonitor({
     nodeId,
@@ -351,9 +255,8 @@ function reconcile(
     links,
     migration,
   }: Pick<OpenedPartitions, 'control' | 'host' | 'history' | 'links' | 'migration'>,
-  { config, certificates, membership, clock, logger }: OpenPartitionsOptions,
+  { config, name, membership, clock, logger }: StorageOptions,
 ): Reconciliation {
-  const name = processNameOf(config, certificates?.current.member.name);
   return startReconciliation({
     member: () => {
       const member = { ...membership.member, name };
@@ -374,25 +277,4 @@ function reconcile(
     clock,
     logger,
   });
-}
-
-/**
- * Returns the partition settings that cluster version `version` supports. Without Redis, each broker stores
- * all hosts in its embedded store, so only the rounding and the bucket of a route apply.
- */
-function partitionSettings(settings: SettingsHolder, phase: StorePhase, version: number): PartitionSettings {
-  const { newHostsPerHourMax, newSchemasPerHostHourMax } = settings.current.limits;
-  const isPacked = hasFeature(version, 'packedHistory');
-  const isRounding = hasFeature(version, 'rounding');
-  const hasBuckets = hasFeature(version, 'buckets');
-  const routing =
-    phase !== 'embedded'
-      ? hasFeature(version, 'storageRoutes') && settings.routing({ isPacked, isRounding, hasBuckets })
-      : isRounding && settings.localRouting(hasBuckets);
-  const others = hasFeature(version, 'hostKinds') && { otherHostsFactor: OTHER_HOSTS_FACTOR };
-  const reserve = hasFeature(version, 'hostReserve') && { newHostsReserve: RESERVE_FRACTION };
-  const correction = hasFeature(version, 'clockCorrection') && { correctsClock: true };
-  const switching = phase === 'both' && { switchesTo: REDIS_TARGET };
-  const storage = routing && { storage: { ...routing, ...switching } };
-  return { newHostsPerHourMax, newSchemasPerHostHourMax, ...others, ...reserve, ...correction, ...storage };
 }

@@ -1,9 +1,12 @@
 /** Connects the switch to Redis to the broker's stores, control group and heartbeats. */
-import { StoreSwitch, type ControlGroup, type HistoryMover } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { RaftThread } from '@ringwatch/raft-node';
 import type { NextStore } from '@ringwatch/replica/internal';
-import type { OpenedStores, OpenStoresOptions } from '../open-stores.ts';
+import type { HistoryMover } from '../history/history-mover.ts';
+import type { ControlGroup } from '../membership/control-group.ts';
+import { StoreSwitch } from '../store-switch/store-switch.ts';
+import type { OpenedStores } from './open-stores.ts';
+import type { StorageOptions } from './storage-options.ts';
 
 interface SwitchParts extends Pick<OpenedStores, 'switched' | 'mirrorAt'> {
   readonly raft: RaftThread;
@@ -19,7 +22,7 @@ interface OpenedSwitch {
 /** @throws {Fault} without Redis after the switch. Raft is then closed. */
 export async function openSwitch(
   { switched, mirrorAt, raft, control, history }: SwitchParts,
-  { membership, logger, onRefused }: OpenStoresOptions,
+  { membership, logger, onRefused }: StorageOptions,
 ): Promise<OpenedSwitch> {
   try {
     if (switched.identifyRedis === undefined) await control.catchUpAlone();

@@ -1,48 +1,25 @@
 /** Opens the broker's stores, and connects them to the shared buckets and the metrics. */
-import {
-  CorruptionLog,
-  deleteStoreFolder,
-  resolveBucket,
-  StoreRecord,
-  type ClockGuard,
-  type Membership,
-  type SwitchedStores,
-} from '@ringwatch/cluster-node';
 import { MAIN_STORAGE_KEY, type BucketDocument } from '@ringwatch/config-store';
-import type { Fault, Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { ReadFailureLog, targetOf, type StorageClusters } from '@ringwatch/metrics-store/internal';
+import { ReadFailureLog, type StorageClusters } from '@ringwatch/metrics-store/internal';
 import type { PartitionReplica, Target } from '@ringwatch/replica/internal';
 import {
+  buildTarget,
   openSharedHistory,
+  redisTargetParts,
+  type TargetParts,
   type SealedHistory,
   type SealedStore,
   type SharedHistory,
 } from '@ringwatch/sealing';
-import { s3Variables } from '@ringwatch/service/internal';
-import { foldersOf, type BrokerConfig } from './config.ts';
-import type { SettingsHolder } from './settings.ts';
-import type { StorageMetrics } from './status/storage-metrics.ts';
-import { openBackends } from './stores/open-backends.ts';
-import type { StoreBackend, StoreContext } from './stores/store-driver.ts';
-
-const PACK_WORKER = new URL('./pack-worker.js', import.meta.url);
-const BLOCK_WORKER = new URL('./block-worker.js', import.meta.url);
-
-export interface OpenStoresOptions {
-  readonly config: BrokerConfig;
-  readonly membership: Membership;
-  /** Present if the data directory must be migrated. */
-  readonly legacyFolder: object | undefined;
-  readonly settings: SettingsHolder;
-  readonly storageMetrics: Pick<StorageMetrics, 'observe'>;
-  readonly clockGuard: ClockGuard;
-  readonly logger: Logger;
-  /** Called when the log or the embedded store can no longer be written. The process should exit. */
-  readonly onBroken: (fault: Fault) => void;
-  /** Called when the log shows that the broker must not run. The process should exit. */
-  readonly onRefused: (fault: Fault) => void;
-}
+import { CorruptionLog } from '../losses/corruption-log.ts';
+import { resolveBucket } from '../settings/resolve-bucket.ts';
+import { deleteStoreFolder, storeFolderIn, StoreRecord } from '../store-switch/store-record.ts';
+import type { SwitchedStores } from '../store-switch/store-switch.ts';
+import type { LogGuards } from './log-guards.ts';
+import { openBackends } from './open-backends.ts';
+import type { StorageOptions } from './storage-options.ts';
+import type { StoreBackend, StoreContext } from './store-driver.ts';
 
 export interface OpenedStores extends Pick<StoreBackend, 'clusters' | 'lifetimesOf'> {
   /** Returns the store that serves reads. It changes at the cut-over to Redis. */
@@ -62,7 +39,7 @@ export interface OpenedStores extends Pick<StoreBackend, 'clusters' | 'lifetimes
 }
 
 /** @throws {Fault} `unavailable` if a store cannot be opened. */
-export async function openStores(options: OpenStoresOptions): Promise<OpenedStores> {
+export async function openStores(options: StorageOptions, guards: LogGuards): Promise<OpenedStores> {
   const { config, membership, settings, storageMetrics, logger } = options;
   const { founding, before, others } = membership;
   const { clusterId, partitions } = founding;
@@ -76,8 +53,7 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
     backend?.sealed?.suspect(detail);
   });
   const onCorrupt = (detail: string): void => corruption.record(detail);
-  const workerUrls = { pack: PACK_WORKER, block: BLOCK_WORKER };
-  const context = { ...options, ...scope, clock, workerUrls, onCorrupt };
+  const context = { ...options, ...scope, clock, guards, onCorrupt };
   const { first, next, embeddedFault } = await openBackends(context, record, {
     isNewLog: membership.hasBootstrapped || options.legacyFolder !== undefined,
     hasEmbeddedPeer: others.hasEmbeddedPeer,
@@ -95,10 +71,13 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
   await options.clockGuard.checkStore(() => (next ?? first).sealed?.findEndMs());
   const { history: blocks, buckets, shared } = openBuckets(first.sealed ?? clusters, next?.clusters, context);
   const readFailures = new ReadFailureLog(logger, systemClock, onCorrupt);
-  const observe = (target: Target): Target =>
-    storageMetrics.observe({ ...readFailures.observe(target), trailMs: config.trimDelayMs });
+  const build = (partition: number, parts: TargetParts): Target => {
+    const windows = { ...parts.windows, trailMs: config.trimDelayMs };
+    const restartedAtMs = (): number | undefined => guards.restartedAtMs(partition);
+    return buildTarget({ ...parts, windows }, { readFailures, metrics: storageMetrics, restartedAtMs });
+  };
   const targetAt = (partition: number, tier: string = MAIN_STORAGE_KEY): Target =>
-    observe(current().targetOf({ ...scope, partition }, tier, blocks));
+    build(partition, current().targetParts({ ...scope, partition }, tier, blocks));
   const replicas = new Map<number, WeakRef<PartitionReplica>>();
   let firstClosed: Promise<void> | undefined;
   const closeFirst = (): Promise<void> => (firstClosed ??= first.close());
@@ -120,7 +99,7 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
     },
     deleteEmbedded: async () => {
       if (next !== undefined) await closeFirst();
-      await deleteStoreFolder(foldersOf(config.dataDir).store);
+      await deleteStoreFolder(storeFolderIn(config.dataDir));
     },
   };
   return {
@@ -136,7 +115,9 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
     },
     targetAt,
     mirrorAt:
-      clusters && ((partition, tier) => observe(targetOf(clusters.get(tier), { ...scope, partition }))),
+      clusters &&
+      ((partition, tier) =>
+        build(partition, redisTargetParts(undefined, clusters, tier, { ...scope, partition }))),
     lifetimesOf: (tier) => current().lifetimesOf(tier),
     closeStores: async () => {
       await closeFirst();
@@ -149,10 +130,12 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
 function openBuckets(
   store: SealedStore | StorageClusters | undefined,
   nextStore: StorageClusters | undefined,
-  { config, settings, clusterId, partitions, clock, logger, onCorrupt }: StoreContext,
+  context: StoreContext,
 ): ReturnType<typeof openSharedHistory> {
+  const { config, settings, s3Variables, workerUrls, clusterId, partitions, clock, logger, onCorrupt } =
+    context;
   const environment = {
-    s3Variables: s3Variables(),
+    s3Variables,
     ...config,
     storageCluster: (name: string) => settings.storageCluster(name),
   };
@@ -164,7 +147,7 @@ function openBuckets(
     clock,
     logger,
     windowSeconds: config.historyWindowSeconds,
-    workerUrl: BLOCK_WORKER,
+    workerUrl: workerUrls.block,
     documentOf: (bucket) => settings.bucket(bucket),
     addressOf: ({ bucket, document }) => resolveBucket(bucket, document as BucketDocument, environment),
   });

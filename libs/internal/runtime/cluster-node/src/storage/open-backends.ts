@@ -1,7 +1,6 @@
 /** Selects the drivers by the flags and by the state of the data directory. */
-import type { StoreRecord } from '@ringwatch/cluster-node';
 import { toFault, type Fault } from '@ringwatch/kernel';
-import { foldersOf } from '../config.ts';
+import { storeFolderIn, type StoreRecord } from '../store-switch/store-record.ts';
 import { embeddedDriver } from './embedded-driver.ts';
 import { redisDriver } from './redis-driver.ts';
 import type { StoreBackend, StoreContext } from './store-driver.ts';
@@ -21,7 +20,7 @@ export async function openBackends(
   cluster: { readonly isNewLog: boolean; readonly hasEmbeddedPeer: boolean },
 ): Promise<Backends> {
   const { dataDir, redisUrl } = context.config;
-  const storeFolder = foldersOf(dataDir).store;
+  const storeFolder = storeFolderIn(dataDir);
   const startsEmbedded = await record.startsEmbedded({
     ...cluster,
     storeFolder,

@@ -7,7 +7,7 @@ import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { RetentionHistory } from '@ringwatch/query';
 import { z } from 'zod';
-import type { SettingsHolder } from '../settings.ts';
+import type { SettingsHolder } from '../settings/settings-holder.ts';
 
 const rule = z.object({ hosts: z.string(), keptMs: z.number() });
 const restore = z.object({ backupMs: z.number(), startedMs: z.number() }).optional();

@@ -1,15 +1,17 @@
 /** Starts importing a data directory that release 529322a wrote into this broker's partitions. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ReplicaSet, WriteRouter } from '@ringwatch/cluster-node';
 import { LeaderCheck } from '@ringwatch/ingest';
 import type { Clock, Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, RedisStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { Migration, type ImportTarget, type LegacyFolder } from '@ringwatch/migration';
-import { foldersOf, type BrokerConfig } from '../config.ts';
+import type { ReplicaSet } from '../../hosting/replica-set.ts';
+import type { WriteRouter } from '../../routing/write-router.ts';
+import { storeFolderIn } from '../../store-switch/store-record.ts';
+import type { StorageConfig } from '../storage-options.ts';
 
 export interface StartMigrationOptions {
-  readonly config: BrokerConfig;
+  readonly config: StorageConfig;
   readonly partitions: Pick<ReplicaSet, 'partitionOf'>;
   readonly writes: Pick<WriteRouter, 'submit' | 'stateOf'>;
   /** The broker's main store. */
@@ -26,7 +28,7 @@ export async function startMigration(
   const { redisUrl: url } = config;
   const opened: MetricsStore[] = [];
   if (url !== undefined) {
-    const { store: embedded } = foldersOf(config.dataDir);
+    const embedded = storeFolderIn(config.dataDir);
     if (existsSync(join(embedded, 'data.mdb')))
       opened.push(await EmbeddedStore.open({ folder: embedded, logger }));
     // Release 529322a wrote to --redis-url, whatever the configuration said about storage clusters.

@@ -24,6 +24,7 @@ export function embeddedDriver(folder: string): StoreDriver {
       const sealed = await SealedStore.open({
         store,
         partitionCount: context.partitions,
+        guards: context.guards,
         workerUrl: workerUrls.block,
         retentionMs: (hostId) => settings.historyRetentionMsOf(hostId),
         onCorrupt,
@@ -32,7 +33,7 @@ export function embeddedDriver(folder: string): StoreDriver {
       return {
         store,
         sealed,
-        targetOf: (scope) => sealed.targetOf(slots, scope),
+        targetParts: (scope) => sealed.targetParts(slots, scope),
         lifetimesOf: () => new EmbeddedLifetimes(store.parts.tables),
         close: async () => {
           await sealed.stop();

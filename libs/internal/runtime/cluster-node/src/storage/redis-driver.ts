@@ -1,6 +1,6 @@
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
 import { StorageClusters } from '@ringwatch/metrics-store/internal';
-import { redisTargetOf } from '@ringwatch/sealing';
+import { redisTargetParts } from '@ringwatch/sealing';
 import type { StoreDriver } from './store-driver.ts';
 
 /** @param url the address of the main storage cluster. */
@@ -21,7 +21,7 @@ export function redisDriver(url: string): StoreDriver {
       return {
         store: clusters.get(MAIN_STORAGE_KEY).store,
         clusters,
-        targetOf: (scope, tier, blocks) => redisTargetOf(blocks, clusters, tier, scope),
+        targetParts: (scope, tier, blocks) => redisTargetParts(blocks, clusters, tier, scope),
         lifetimesOf: (tier) => clusters.get(tier).store.lifetimes,
         close: () => clusters.close(),
       };
