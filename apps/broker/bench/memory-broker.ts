@@ -20,7 +20,7 @@ import { createIngest, unrestrictedReporter } from '@ringwatch/ingest';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { Report } from '@ringwatch/metrics';
-import { adaptTarget } from '@ringwatch/replica/internal/fake';
+import { FakeTarget, makeLocal } from '@ringwatch/replica/internal/fake';
 import { widenWindows } from '@ringwatch/service';
 import { servePushStream } from '../src/ingest/push-stream.ts';
 import { SettingsHolder } from '../src/settings.ts';
@@ -30,21 +30,12 @@ const WORKER = new URL('../raft-worker.js', import.meta.url);
 const QUOTAS = { newHostsPerHourMax: 100_000, newSchemasPerHostHourMax: 60 };
 
 let written: readonly Report[] = [];
-const identity = { server: 'memory', data: 'memory' };
-const target = adaptTarget({
-  id: 'memory',
-  scope: 'local',
-  writeBytes: MIB,
-  retentionMs: () => 15 * 60_000,
-  identity: async () => identity,
-  write: async (reports) => {
-    written = reports;
-    return written.map(() => 'written');
-  },
-  forget: async () => undefined,
-  point: async () => undefined,
-  range: async () => ({ reports: [], unreadable: [] }),
-});
+const target = makeLocal(new FakeTarget());
+target.writeBytes = MIB;
+target.write = async (reports) => {
+  written = reports;
+  return written.map(() => 'written');
+};
 const addresses = { cluster: '', raft: '', grpc: '', http: '' };
 const member = { id: 'bench', addresses, zone: '', weight: 1, version: 1 };
 const founding = new Bootstrapper(member, { expect: 1, partitions: 16 }).heard(new Map()) as InitialCluster;

@@ -7,9 +7,10 @@ import { Fault, silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { encodeChunk, packValues, schemaOf, splitChunks, type Labels, type Report } from '@ringwatch/metrics';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
-import type { FlushMark, Missing, StorageTarget } from '@ringwatch/replica';
-import { MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
-import { partsOf } from '@ringwatch/replica/internal/fake';
+import type { Missing } from '@ringwatch/replica';
+import { MemoryTarget } from '@ringwatch/replica/fake';
+import type { SampleStore, Target } from '@ringwatch/replica/internal';
+import { FakeTarget, makeLocal, PartitionBench } from '@ringwatch/replica/internal/fake';
 import { MemoryPages } from '@ringwatch/samples';
 import { onTestFinished } from 'vitest';
 import { RemoteReader } from './port/legacy/remote-reader.suite.ts';
@@ -71,7 +72,7 @@ function firstWindowOf({ written }: MemoryTarget, hostId: string, { start, end, 
 
 export class QueryBench {
   readonly stores = Array.from({ length: PARTITIONS }, () => new MemoryTarget());
-  readonly benches: ReplicaBench[];
+  readonly benches: PartitionBench[];
   readonly local: LocalReader;
   readonly remote: RemoteReader;
   /** Reads partition 0 locally, and partition 1 at a peer after a dead one. */
@@ -91,14 +92,14 @@ export class QueryBench {
   lifetimeSeconds: number | undefined;
   readonly retention = new RetentionHistory();
   readonly hosted: HostedPartitions = {
-    replica: (partition) => partsOf((this.benches[partition] as ReplicaBench).replica).reader,
+    replica: (partition) => (this.benches[partition] as PartitionBench).replica.reader,
     catchUp: async () => this.behind,
   };
 
   constructor(kind: StoreKind = 'local') {
     this.benches = this.stores.map(
       (store) =>
-        new ReplicaBench({
+        new PartitionBench({
           target: this.#targetOf(store, kind),
           settings: () => ({ newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100, correctsClock: true }),
           allowsSampleRollups: () => this.hasSampleRollups,
@@ -140,11 +141,11 @@ export class QueryBench {
 
   /** Unix seconds. */
   get now(): number {
-    return (this.benches[0] as ReplicaBench).now;
+    return (this.benches[0] as PartitionBench).now;
   }
 
-  benchOf(hostId: string): ReplicaBench {
-    return this.benches[xxh32(hostId) % PARTITIONS] as ReplicaBench;
+  benchOf(hostId: string): PartitionBench {
+    return this.benches[xxh32(hostId) % PARTITIONS] as PartitionBench;
   }
 
   async submit(...reports: Report[]): Promise<void> {
@@ -215,33 +216,31 @@ export class QueryBench {
     reader: PartitionReader = this.local,
     options: Partial<QueryThreadOptions> = {},
   ): ReturnType<QueryBench['thread']> {
-    const { clock } = this.benches[0] as ReplicaBench;
+    const { clock } = this.benches[0] as PartitionBench;
     const headSources = { partitions, retention: this.retention, servesAll: () => true };
     return this.thread({}, reader, { clock, headBytes, headSources, ...options });
   }
 
-  #targetOf(store: MemoryTarget, kind: StoreKind): StorageTarget {
-    let mark: FlushMark | undefined;
+  #targetOf(store: MemoryTarget, kind: StoreKind): Target {
     const samples = new MemoryPages({ nowMs: () => this.now * 1_000 });
-    return {
-      id: store.id,
-      scope: kind === 'local' ? 'local' : 'shared',
+    const target = Object.assign(new FakeTarget(), {
       retentionMs: () => this.retentionSeconds * 1_000,
       write: (reports) => store.write(reports),
       forget: (hostIds) => store.forget(hostIds).then(() => samples.forget(hostIds)),
       identity: () => store.identity(),
       point: (hostId, timestamp) => store.point(hostId, timestamp),
       range: (hostId, start, end, limit) => store.range(hostId, start, end, limit),
-      ...(kind !== 'raw' && { chunks: (hostId, range) => this.#pageOf(store, hostId, range) }),
-      ...(kind !== 'raw' && this.#sampleMethodsOf(store, samples)),
-      ...(kind === 'local' && { recall: async () => mark, remember: (_, kept) => void (mark = kept) }),
-    };
+    } satisfies Partial<Target>);
+    if (kind === 'raw') return target;
+    target.packed = { chunks: (hostId, range) => this.#pageOf(store, hostId, range) };
+    target.samples = this.#sampleStoreOf(store, samples);
+    return kind === 'local' ? makeLocal(target) : target;
   }
 
   /** The methods fail while `store` does. */
-  #sampleMethodsOf(store: MemoryTarget, samples: MemoryPages): Pick<StorageTarget, 'writeSamples' | 'pages'> {
+  #sampleStoreOf(store: MemoryTarget, samples: MemoryPages): SampleStore {
     return {
-      writeSamples: (hosts, options) => store.identity().then(() => samples.writeSamples(hosts, options)),
+      write: (hosts, options) => store.identity().then(() => samples.writeSamples(hosts, options)),
       pages: async (hostId, range) => {
         await store.identity();
         const stored = await samples.pages(hostId, range);

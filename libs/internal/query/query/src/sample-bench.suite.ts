@@ -16,7 +16,7 @@ export async function submitSamples(bench: QueryBench, samples: readonly Sample[
   }
   const sent = Promise.all(
     batch.hosts.map((host) =>
-      bench.benchOf(host.hostId).replica.submitSamples({ hosts: [host], metadata: [] }),
+      bench.benchOf(host.hostId).replica.writer.submitSamples({ hosts: [host], metadata: [] }),
     ),
   );
   await bench.advance(0.002);

@@ -29,7 +29,7 @@ async function open(budgetBytes: number, quotas = QUOTAS) {
   const write = async (sender: string, hostIds: readonly string[], key = 'logins') => {
     const batch = new SampleBatch();
     for (const hostId of hostIds) batch.of(hostId).add(key, bench.clock.nowMs(), 1);
-    const { accepted, refusals } = await bench.replica.submitSamples({
+    const { accepted, refusals } = await bench.replica.writer.submitSamples({
       hosts: batch.hosts,
       metadata: [],
       sender,
@@ -61,7 +61,7 @@ test.each([
 test('a deleted host needs a share of the quota to return', async () => {
   const { bench, report, done } = await open(Infinity, WITH_RESERVE);
   await done(report('flood', hostsOf('web', 40)));
-  await done(bench.replica.deleteHost('web-0'));
+  await done(bench.replica.writer.deleteHost('web-0'));
   expect(await done(report('flood', ['web-0']))).toEqual({ accepted: 0, reason: 'new_hosts_quota' });
 });
 
@@ -109,7 +109,8 @@ describe('the model', () => {
     for (let step = 0; step < 40; step++) {
       const action = below(8);
       if (action === 0) await bench.clock.advance(60_000 * below(40));
-      if (action === 1) await done(Promise.allSettled([bench.replica.deleteHost(`web${below(20)}-0`)]));
+      if (action === 1)
+        await done(Promise.allSettled([bench.replica.writer.deleteHost(`web${below(20)}-0`)]));
       if (action === 2) bench.log.fault = new Fault('unavailable', 'no quorum');
       await done(Promise.all([flood(), flood(), flood()]));
       bench.log.fault = undefined;

@@ -3,8 +3,8 @@ import { Fault } from '@ringwatch/kernel';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { DEFAULT_LIMITS, encodeBlock, packValues, schemaOf } from '@ringwatch/metrics';
 import { SCHEMAS_BYTES_MAX } from '@ringwatch/partition/internal';
-import type { Replica } from '@ringwatch/replica';
-import type { MemoryReplicaLog } from '@ringwatch/replica/fake';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
+import type { MemoryLog } from '@ringwatch/replica/internal/fake';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { IngestResult } from './ingest-result.ts';
 import { Ingest } from './ingest.ts';
@@ -12,8 +12,8 @@ import { batchOf, MemoryIngest, schema, SETTINGS } from './memory-ingest.suite.t
 
 const HOUR_MS = 3_600_000;
 
-let log: MemoryReplicaLog;
-let replica: Replica;
+let log: MemoryLog;
+let replica: PartitionReplica;
 let ingest: Ingest;
 let results: readonly IngestResult[];
 let memory: MemoryIngest;

@@ -35,10 +35,10 @@ function brokerWith(hosted: Set<number>, budgetBytes = Infinity, quotas = QUOTAS
         submit: async (partition, selection, checks) => {
           if (down.has(partition))
             throw new Fault('unavailable', 'down', { reason: 'partition_unavailable' });
-          return submitChecked(replicaOf(partition), selection, checks);
+          return submitChecked(replicaOf(partition).writer, selection, checks);
         },
         acceptsSamples: true,
-        submitSamples: (partition, write) => submitSamplesChecked(replicaOf(partition), write, 0),
+        submitSamples: (partition, write) => submitSamplesChecked(replicaOf(partition).writer, write, 0),
       },
     },
     settings: SETTINGS,
@@ -121,12 +121,14 @@ test('an import does not restore a deleted host', async () => {
   const { store, replicaOf } = brokerWith(new Set());
   await store(['a-1']);
   const [leader] = leaders as [MemoryIngest];
-  await leader.done(replicaOf(0).deleteHost('a-1'));
+  await leader.done(replicaOf(0).writer.deleteHost('a-1'));
   const report = { timestamp: leader.now, intervalMs: 0, labels: undefined, schema, late: false };
   const values = packValues([1, 2]);
   const block = new Block(encodeBlock(['a-1', 'a-2'].map((hostId) => ({ ...report, hostId, values }))));
   const selection = { block, schemas: [schema], records: [block.start, block.next(block.start)] };
-  const { statuses } = await leader.done(submitChecked(replicaOf(0), selection, LeaderCheck.notDeleted));
+  const { statuses } = await leader.done(
+    submitChecked(replicaOf(0).writer, selection, LeaderCheck.notDeleted),
+  );
   expect([...statuses]).toEqual([ReportStatus.duplicate, ReportStatus.accepted]);
   expect(replicaOf(0).state.hosts.get('a-1')).toBeUndefined();
 });

@@ -4,9 +4,9 @@ import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { DEFAULT_LIMITS, packValues, schemaOf } from '@ringwatch/metrics';
 import { PartitionState, type PartitionSettings } from '@ringwatch/partition';
-import { EntryCache, Replica } from '@ringwatch/replica';
-import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
-import { SeriesBudget } from '@ringwatch/replica/internal';
+import { EntryCache } from '@ringwatch/replica';
+import { PartitionReplica, SeriesBudget } from '@ringwatch/replica/internal';
+import { DISCARDED_SAMPLES, FakeTarget, MemoryLog } from '@ringwatch/replica/internal/fake';
 import type { IngestResult } from './ingest-result.ts';
 import { Ingest } from './ingest.ts';
 import { submitSamplesChecked } from './leader-checks.ts';
@@ -15,8 +15,6 @@ import type { IngestPartitions, IngestSettings } from './ports.ts';
 export const schema = schemaOf(['load1', 'mem']);
 export const QUOTAS: PartitionSettings = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
 const RETENTION_MS = 15 * 86_400_000;
-/** A leader accepts samples only if its store does. These specs never read them back. */
-const writeSamples = async () => ({ written: 0, duplicates: 0, conflicts: 0, expired: 0 });
 
 export const SETTINGS: IngestSettings = {
   current: { limits: DEFAULT_LIMITS },
@@ -26,8 +24,8 @@ export const SETTINGS: IngestSettings = {
 
 export class MemoryIngest {
   readonly clock = new FakeClock();
-  readonly log = new MemoryReplicaLog();
-  readonly replica: Replica;
+  readonly log = new MemoryLog();
+  readonly replica: PartitionReplica;
   readonly partitions: IngestPartitions;
   readonly ingest: Ingest;
   readonly results: IngestResult[] = [];
@@ -40,14 +38,14 @@ export class MemoryIngest {
       replicas: () => [this.replica],
       peers: () => [],
     });
-    const replica = new Replica({
+    const replica = new PartitionReplica({
       seriesBudget,
       clock,
       random: new SeededRandom(1),
       logger: silentLogger,
       state: new PartitionState(quotas),
       log,
-      target: Object.assign(new MemoryTarget(), { writeSamples }),
+      target: Object.assign(new FakeTarget(), { samples: DISCARDED_SAMPLES }),
       cache: new EntryCache(),
       defer: (run) => void clock.after(0, run),
       settings: () => quotas,
@@ -63,9 +61,9 @@ export class MemoryIngest {
       writes: {
         stateOf: () => replica.state,
         appliedIndexOf: () => replica.state.appliedIndex,
-        submit: (_, selection) => replica.submit(selection),
+        submit: (_, selection) => replica.writer.submit(selection),
         acceptsSamples: true,
-        submitSamples: (_, write, checks) => submitSamplesChecked(replica, write, checks),
+        submitSamples: (_, write, checks) => submitSamplesChecked(replica.writer, write, checks),
       },
     };
     this.partitions = partitions;

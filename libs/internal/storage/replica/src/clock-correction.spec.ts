@@ -1,6 +1,7 @@
 import { ReportStatus, statusOf } from '@ringwatch/partition';
 import { expect, onTestFinished, test } from 'vitest';
-import { loadReport, ReplicaBench } from './fake.ts';
+import { loadReport } from './fake.ts';
+import { PartitionBench } from './fake-partition.ts';
 
 const YEAR_MS = 365 * 86_400_000;
 /** The body of a `settings` entry of cluster versions 9 and 10. */
@@ -11,7 +12,7 @@ const SETTINGS = {
 
 /** Returns a replica whose clock was set back after the report of its host `a` had been trimmed. */
 async function correctClock(version: 9 | 10, byMs = YEAR_MS) {
-  const bench = new ReplicaBench({ settings: () => JSON.parse(SETTINGS[version]) });
+  const bench = new PartitionBench({ settings: () => JSON.parse(SETTINGS[version]) });
   onTestFinished(() => bench.close());
   const future = bench.now;
   await bench.submit(loadReport('a', future));
@@ -45,8 +46,8 @@ test('before finalise, a current report is late, as on a broker of 0.3.0', async
 test('a clock that was years behind does not make a silent host expire', async () => {
   const { bench, host, future } = await correctClock(10, 5 * YEAR_MS);
   expect(host.lastSeenMs).toBeLessThanOrEqual(bench.clock.nowMs());
-  expect(bench.replica.hostRetention.isExpired(host, future * 1_000 + YEAR_MS)).toBe(false);
-  expect(bench.replica.hostRetention.isExpired(host, future * 1_000 + 2 * YEAR_MS)).toBe(true);
+  expect(bench.replica.reader.hostRetention.isExpired(host, future * 1_000 + YEAR_MS)).toBe(false);
+  expect(bench.replica.reader.hostRetention.isExpired(host, future * 1_000 + 2 * YEAR_MS)).toBe(true);
 });
 
 test('the gap of a shared store that is lost later ends in the present', async () => {
@@ -54,7 +55,7 @@ test('the gap of a shared store that is lost later ends in the present', async (
   bench.target.data = 'second';
   await bench.submit(loadReport('a', bench.now));
   await bench.clock.advance(400_000);
-  expect(bench.replica.flusher.mark?.lostUntil).toBeLessThan(bench.now);
+  expect(bench.replica.flush.flusher.mark?.lostUntil).toBeLessThan(bench.now);
 });
 
 test('a reader of the feed gets a new snapshot after a correction', async () => {
@@ -62,7 +63,7 @@ test('a reader of the feed gets a new snapshot after a correction', async () => 
   const stop = new AbortController();
   let resets = 0;
   const read = async (): Promise<void> => {
-    for await (const { kind } of bench.replica.feed.read({ logId: '', fromIndex: 0 }, stop.signal))
+    for await (const { kind } of bench.replica.reader.feed.read({ logId: '', fromIndex: 0 }, stop.signal))
       if (kind === 'reset') resets++;
   };
   const reading = read();

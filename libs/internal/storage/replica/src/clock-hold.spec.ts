@@ -2,7 +2,8 @@
 import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
 import { readEntry } from '@ringwatch/partition';
 import { expect, onTestFinished, test } from 'vitest';
-import { loadReport, ReplicaBench } from './fake.ts';
+import { loadReport } from './fake.ts';
+import { PartitionBench } from './fake-partition.ts';
 
 const AHEAD_MS = 2 * 365 * 86_400_000;
 
@@ -12,7 +13,7 @@ async function start() {
     retainedMs: 200_000,
     guardedClock: { nowMs: () => guarded?.nowMs() ?? Infinity },
   };
-  const bench = new ReplicaBench(options);
+  const bench = new PartitionBench(options);
   guarded = new GuardedClock(bench.clock);
   onTestFinished(() => bench.close());
   const run = async (seconds: number): Promise<void> => {

@@ -1,9 +1,10 @@
 /** Test fakes of a storage target: a store in memory that can fail or be replaced. */
 import { Fault } from '@ringwatch/kernel';
 import { sameReport, type Report } from '@ringwatch/metrics';
+import type { MemoryPages } from '@ringwatch/samples';
 import { TRAIL_MS } from './flush/flush-progress.ts';
-import type { StoredRange, StoreOutcome } from './ports.ts';
-import type { FlushTarget, HistoryTarget, SharedMarks } from './target.ts';
+import type { FlushMark, StoredRange, StoreOutcome } from './ports.ts';
+import type { FlushTarget, HistoryTarget, LocalMarks, SampleStore, SharedMarks } from './target.ts';
 
 /** An in-memory shared store. */
 export class MemoryTarget {
@@ -78,4 +79,28 @@ export class FakeTarget extends MemoryTarget implements SharedTarget {
   samples: SharedTarget['samples'];
   summaries: SharedTarget['summaries'];
   sampleRollups: SharedTarget['sampleRollups'];
+}
+
+/** Turns `target` into a local target whose persisted flush mark is initially `mark`. */
+export function makeLocal(target: FakeTarget, mark?: FlushMark): Omit<FakeTarget, 'scope'> & LocalMarks {
+  let persisted = mark;
+  const marks: LocalMarks = {
+    scope: 'local',
+    recall: async () => persisted,
+    remember: (_, next) => void (persisted = next),
+  };
+  return Object.assign<Omit<FakeTarget, 'scope'>, LocalMarks>(target, marks);
+}
+
+/** A leader accepts samples only if its target does. This port suits a test that never reads them back. */
+export const DISCARDED_SAMPLES: SampleStore = {
+  write: async () => ({ written: 0, duplicates: 0, conflicts: 0, expired: 0 }),
+  pages: async () => ({ pages: [], unreadable: [], nextStart: undefined }),
+};
+
+export function toSampleStore(pages: MemoryPages): SampleStore {
+  return {
+    write: (...request) => pages.writeSamples(...request),
+    pages: (...request) => pages.pages(...request),
+  };
 }

@@ -1,113 +1,12 @@
 /**
  * Test fakes of a replica's ports: a log that commits immediately, and a store that can fail or be replaced.
  */
-import { FakeClock, MemoryLogger, SeededRandom, settle } from '@ringwatch/kernel/fake';
-import { Block, encodeBlock, packValues, schemaOf, type Report } from '@ringwatch/metrics';
-import { PartitionState } from '@ringwatch/partition';
-import { EntryCache } from './log/entry-cache.ts';
-import type { FeedEvent } from './read/feed.ts';
-import { MemoryTarget } from './fake-target.ts';
-import { Replica, type ReplicaOptions } from './legacy/replica.ts';
-import { MemoryLog } from './log/memory-log.ts';
+import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 
-/** An in-memory log whose entries are applied as soon as they are proposed. */
-export class MemoryReplicaLog extends MemoryLog {
-  declare replica: Replica | undefined;
-}
+export { MemoryTarget } from './fake-target.ts';
+export { MemoryReplicaLog, ReplicaBench } from './legacy/replica-bench.ts';
 
-export { MemoryTarget };
-
-const SETTINGS = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
-const RETAINED_MS = 60_000;
-const SHARE_BYTES = 1_000_000;
 const schema = schemaOf(['load1']);
-
-/** A leading replica over these fakes, in virtual time. */
-export class ReplicaBench {
-  readonly clock = new FakeClock();
-  readonly log = new MemoryReplicaLog();
-  readonly target = new MemoryTarget();
-  readonly replica: Replica;
-  shareBytes = SHARE_BYTES;
-  #stopTicks = (): void => undefined;
-
-  constructor(options: Partial<ReplicaOptions> = {}) {
-    this.replica = new Replica({
-      clock: this.clock,
-      random: new SeededRandom(1),
-      logger: new MemoryLogger(),
-      state: new PartitionState(SETTINGS),
-      log: this.log,
-      target: this.target,
-      cache: new EntryCache(),
-      defer: (run) => void this.clock.after(0, run),
-      settings: () => SETTINGS,
-      retainedMs: RETAINED_MS,
-      ...options,
-    });
-    this.log.replica = this.replica;
-    this.replica.start();
-    this.replica.lead();
-    this.#tick();
-  }
-
-  #tick(): void {
-    this.#stopTicks = this.clock.after(1_000, () => {
-      void this.replica.maintain(this.shareBytes);
-      this.#tick();
-    });
-  }
-
-  /** The fake wall-clock time in seconds. */
-  get now(): number {
-    return this.clock.nowMs() / 1_000;
-  }
-
-  /** Submits reports as the broker's ingest path does. */
-  send(...reports: Report[]): Promise<{ readonly statuses: Uint8Array }> {
-    const block = new Block(encodeBlock(reports));
-    const records: number[] = [];
-    for (let at = block.start; at < block.end; at = block.next(at)) records.push(at);
-    const schemas = [...new Map(reports.map((one) => [one.schema.hash, one.schema])).values()];
-    return this.replica.submit({ block, schemas, records });
-  }
-
-  async submit(...reports: Report[]): Promise<number[]> {
-    const submitted = this.send(...reports);
-    await this.clock.advance(2);
-    return [...(await submitted).statuses];
-  }
-
-  /** Collects feed events until there are `count` of them or the feed goes idle. */
-  async collect(fromIndex: number, count: number, logId = 'memory'): Promise<FeedEvent[]> {
-    const abort = new AbortController();
-    const events: FeedEvent[] = [];
-    const reading = (async () => {
-      for await (const event of this.replica.feed.read({ logId, fromIndex }, abort.signal)) {
-        if (event.kind !== 'idle') events.push(event);
-        if (events.length >= count) abort.abort();
-      }
-    })();
-    await settle();
-    await this.clock.advance(2_000);
-    abort.abort();
-    await reading;
-    return events;
-  }
-
-  /** Index of the last entry that carries reports. */
-  get reportsIndex(): number {
-    return this.replica.state.appliedIndex;
-  }
-
-  async close(): Promise<void> {
-    this.#stopTicks();
-    this.target.isFailing = false;
-    const stopped = this.replica.stop(0);
-    await this.clock.advance(5_000);
-    await stopped;
-  }
-}
 
 /** Creates a report with a single metric. */
 export function loadReport(hostId: string, timestamp: number, load = 1): Report {

@@ -3,16 +3,18 @@ import type { HostRecord } from '@ringwatch/partition';
 import { kindOf } from '@ringwatch/partition/internal';
 import { HostSamples, MemoryPages } from '@ringwatch/samples';
 import { afterEach, expect, test } from 'vitest';
-import { loadReport, MemoryTarget, ReplicaBench } from './fake.ts';
-import type { ReplicaOptions } from './legacy/replica.ts';
+import { loadReport } from './fake.ts';
+import { PartitionBench } from './fake-partition.ts';
+import { FakeTarget, toSampleStore } from './fake-target.ts';
+import type { ReplicaOptions } from './replica-options.ts';
 
 const DAY_MS = 86_400_000;
 
-let bench: ReplicaBench;
+let bench: PartitionBench;
 afterEach(() => bench.close());
 
 async function start(options?: Partial<ReplicaOptions>): Promise<void> {
-  bench = new ReplicaBench(options);
+  bench = new PartitionBench(options);
   await bench.submit(loadReport('silent', bench.now), loadReport('loud', bench.now));
   await bench.clock.advance(3_000);
 }
@@ -30,17 +32,17 @@ function hostIds(isWanted: (host: HostRecord) => boolean = () => true): string[]
   return [...bench.replica.state.hosts.values()].filter(isWanted).map(({ hostId }) => hostId);
 }
 
-const listed = (): string[] => hostIds((host) => bench.replica.hostRetention.isListed(host));
+const listed = (): string[] => hostIds((host) => bench.replica.reader.hostRetention.isListed(host));
 
 test('a host leaves listings and snapshots after 15 days, and can be queried for 400', async () => {
   await start();
   await pass(14);
   expect(listed()).toEqual(['silent', 'loud']);
   await pass(6);
-  expect([listed(), bench.replica.hostRetention.listedCount]).toEqual([['loud'], 1]);
+  expect([listed(), bench.replica.reader.hostRetention.listedCount]).toEqual([['loud'], 1]);
   expect(await bench.collect(0, 1)).toMatchObject([{ kind: 'reset', reports: [{ hostId: 'loud' }] }]);
   await pass(380);
-  const { reports, missing } = await bench.replica.query.range('silent', 0, Infinity, 10);
+  const { reports, missing } = await bench.replica.reader.query.range('silent', 0, Infinity, 10);
   expect([reports.length, missing]).toEqual([1, []]);
   await pass(3);
   expect(hostIds()).toEqual(['loud']);
@@ -51,7 +53,7 @@ test('subscribers learn once that a host is unlisted, and its next report lists 
   const abort = new AbortController();
   const removed: string[] = [];
   const reading = (async () => {
-    for await (const event of bench.replica.feed.read({ logId: '', fromIndex: 0 }, abort.signal))
+    for await (const event of bench.replica.reader.feed.read({ logId: '', fromIndex: 0 }, abort.signal))
       if (event.kind === 'forgotten') removed.push(...event.hostIds);
   })();
   await pass(10);
@@ -65,7 +67,7 @@ test('subscribers learn once that a host is unlisted, and its next report lists 
 });
 
 test('a host stays as long as its reports, if they are kept longer than rollups', async () => {
-  await start({ target: Object.assign(new MemoryTarget(), { retentionMs: () => 500 * DAY_MS }) });
+  await start({ target: Object.assign(new FakeTarget(), { retentionMs: () => 500 * DAY_MS }) });
   await pass(499);
   expect(hostIds()).toEqual(['silent', 'loud']);
   await pass(4);
@@ -82,12 +84,12 @@ test('with an explicit retention, a host is listed until it is deleted', async (
 
 test('results of recording rules postpone the deletion of their host, and alerts do not', async () => {
   const pages = new MemoryPages({ nowMs: () => bench.clock.nowMs() });
-  const target = Object.assign(new MemoryTarget(), { writeSamples: pages.writeSamples.bind(pages) });
+  const target = Object.assign(new FakeTarget(), { samples: toSampleStore(pages) });
   await start({ target, hostRetentionMs: DAY_MS });
   const write = async (hostId: string, key: string, isDerived: boolean): Promise<void> => {
     const samples = new HostSamples(hostId);
     samples.add(key, bench.clock.nowMs(), 1);
-    const written = bench.replica.submitSamples({ hosts: [samples], metadata: [], isDerived });
+    const written = bench.replica.writer.submitSamples({ hosts: [samples], metadata: [], isDerived });
     await bench.clock.advance(10_000);
     expect(await written).toMatchObject({ accepted: 1 });
   };
@@ -109,14 +111,14 @@ test('results of recording rules postpone the deletion of their host, and alerts
 
 async function startImporting(options?: Partial<ReplicaOptions>): Promise<void> {
   const pages = new MemoryPages({ nowMs: () => bench.clock.nowMs() });
-  const methods = { writeSamples: pages.writeSamples.bind(pages), retentionMs: () => 3 * DAY_MS };
-  await start({ target: Object.assign(new MemoryTarget(), methods), ...options });
+  const methods = { samples: toSampleStore(pages), retentionMs: () => 3 * DAY_MS };
+  await start({ target: Object.assign(new FakeTarget(), methods), ...options });
 }
 
 async function importSample(hostId: string, name: string) {
   const samples = new HostSamples(hostId);
   samples.add(`${name}{instance="${hostId}"}`, bench.clock.nowMs(), 1);
-  const written = bench.replica.submitSamples({ hosts: [samples], metadata: [] });
+  const written = bench.replica.writer.submitSamples({ hosts: [samples], metadata: [] });
   await bench.clock.advance(10);
   return written;
 }

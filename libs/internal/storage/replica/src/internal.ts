@@ -10,6 +10,7 @@ export type {
   LocalMarks,
   PackedTarget,
   SampleRollupStore,
+  SampleStore,
   SharedMarks,
   SummaryStore,
   Target,

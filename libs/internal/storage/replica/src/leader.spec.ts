@@ -9,24 +9,26 @@ import {
   type PartitionSettings,
 } from '@ringwatch/partition';
 import { afterEach, expect, test } from 'vitest';
-import { loadReport as report, MemoryTarget, ReplicaBench } from './fake.ts';
-import type { ReplicaOptions } from './legacy/replica.ts';
+import { loadReport as report } from './fake.ts';
+import { PartitionBench } from './fake-partition.ts';
+import { FakeTarget, makeLocal } from './fake-target.ts';
+import type { ReplicaOptions } from './replica-options.ts';
 
 const HOUR_MS = 3_600_000;
 
-const open: ReplicaBench[] = [];
+const open: PartitionBench[] = [];
 afterEach(async () => {
   for (const bench of open.splice(0)) await bench.close();
 });
 
-function newBench(options?: Partial<ReplicaOptions>): ReplicaBench {
-  const bench = new ReplicaBench(options);
+function newBench(options?: Partial<ReplicaOptions>): PartitionBench {
+  const bench = new PartitionBench(options);
   open.push(bench);
   return bench;
 }
 
 /** Bodies of the entries of a kind, in the order of the log. */
-function proposed<K extends ControlKind>({ log }: ReplicaBench, kind: K): ControlBodies[K][] {
+function proposed<K extends ControlKind>({ log }: PartitionBench, kind: K): ControlBodies[K][] {
   return log.entries.flatMap(({ data }) => {
     const entry = readEntry(data);
     return entry.kind === kind ? [entry.body as ControlBodies[K]] : [];
@@ -34,7 +36,7 @@ function proposed<K extends ControlKind>({ log }: ReplicaBench, kind: K): Contro
 }
 
 test('a log with a share of zero still retains what a local store has not flushed', async () => {
-  const store = Object.assign(new MemoryTarget(), { scope: 'local' });
+  const store = makeLocal(new FakeTarget());
   const bench = newBench({ target: store });
   await bench.clock.advance(10);
   store.isFailing = true;

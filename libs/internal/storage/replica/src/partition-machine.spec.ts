@@ -1,15 +1,15 @@
 import type { Fault } from '@ringwatch/kernel';
 import { SnapshotReader } from '@ringwatch/partition';
 import { assert, expect, test } from 'vitest';
-import { loadReport, ReplicaBench } from './fake.ts';
-import type { SnapshotParts } from './partition-machine.ts';
-import { PartitionMachine } from './legacy/replica.ts';
+import { loadReport } from './fake.ts';
+import { PartitionBench } from './fake-partition.ts';
+import { ReplicaMachine, type SnapshotParts } from './partition-machine.ts';
 
 test('unreadable data stops the partition, and nothing further is applied', async () => {
-  const bench = new ReplicaBench();
+  const bench = new PartitionBench();
   const faults: string[] = [];
   const onFailed = ({ code }: Fault): void => void faults.push(code);
-  const machine = new PartitionMachine(bench.replica.state.settings, onFailed, () => bench.replica);
+  const machine = new ReplicaMachine(bench.replica.state.settings, onFailed, () => bench.replica);
   const done = (): void => void faults.push('done');
   const parts = [Buffer.from('no snapshot')];
   machine.restore(7, { next: () => parts.shift(), close: () => undefined }, done);
@@ -19,11 +19,11 @@ test('unreadable data stops the partition, and nothing further is applied', asyn
 });
 
 test('a snapshot is consistent even if the previous one was abandoned midway', async () => {
-  const bench = new ReplicaBench();
+  const bench = new PartitionBench();
   const { now, replica } = bench;
   const hosts = Array.from({ length: 1_000 }, (_, i) => `web-${i}`);
   await bench.submit(...hosts.map((hostId) => loadReport(hostId, now)));
-  const machine = new PartitionMachine(
+  const machine = new ReplicaMachine(
     replica.state.settings,
     () => assert.fail(),
     () => replica,

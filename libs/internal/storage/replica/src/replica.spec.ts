@@ -2,17 +2,18 @@ import { Fault, sleep } from '@ringwatch/kernel';
 import { ReportStatus } from '@ringwatch/partition';
 import { afterEach, describe, expect, test } from 'vitest';
 import { EntryCache } from './log/entry-cache.ts';
-import { loadReport as report, ReplicaBench } from './fake.ts';
+import { loadReport as report } from './fake.ts';
+import { PartitionBench } from './fake-partition.ts';
 import { CATCH_UP_MS } from './read/feed.ts';
-import type { ReplicaOptions } from './legacy/replica.ts';
+import type { ReplicaOptions } from './replica-options.ts';
 
-const open: ReplicaBench[] = [];
+const open: PartitionBench[] = [];
 afterEach(async () => {
   for (const bench of open.splice(0)) await bench.close();
 });
 
-function newBench(options?: Partial<ReplicaOptions>): ReplicaBench {
-  const bench = new ReplicaBench(options);
+function newBench(options?: Partial<ReplicaOptions>): PartitionBench {
+  const bench = new PartitionBench(options);
   open.push(bench);
   return bench;
 }
@@ -84,9 +85,9 @@ describe('submit', () => {
 
 test('lead() is idempotent, and has no effect after stop', async () => {
   const bench = newBench();
-  const { flusher } = bench.replica;
+  const { flusher } = bench.replica.flush;
   bench.replica.lead();
-  expect(bench.replica.flusher).toBe(flusher);
+  expect(bench.replica.flush.flusher).toBe(flusher);
   await bench.close();
   bench.replica.lead();
   expect(bench.replica.isLeading).toBe(false);
@@ -139,7 +140,7 @@ describe('retention', () => {
       await bench.submit(report('a', bench.now));
       await bench.clock.advance(1_000);
     }
-    expect(bench.replica.retainedBytes).toBeLessThan(7_000);
+    expect(bench.replica.flush.retainedBytes).toBeLessThan(7_000);
   });
 
   test('keeps no more than its share when small entries follow large ones', async () => {
@@ -151,7 +152,7 @@ describe('retention', () => {
       await bench.submit(report('a', bench.now));
       await bench.clock.advance(40);
     }
-    expect(bench.replica.retainedBytes).toBeLessThan(22_000);
+    expect(bench.replica.flush.retainedBytes).toBeLessThan(22_000);
   });
 });
 
@@ -189,7 +190,10 @@ describe('feed', () => {
 
   test('ends when its replica stops', async () => {
     const bench = newBench();
-    const events = bench.replica.feed.read({ logId: 'memory', fromIndex: 1 }, new AbortController().signal);
+    const events = bench.replica.reader.feed.read(
+      { logId: 'memory', fromIndex: 1 },
+      new AbortController().signal,
+    );
     const next = events.next();
     await bench.close();
     expect(await next).toMatchObject({ done: true });
@@ -223,7 +227,7 @@ describe('feed', () => {
     await bench.submit(report('a', bench.now));
     const cursor = { logId: 'memory', fromIndex: bench.reportsIndex + 1 + ahead };
     const first = (async () => {
-      for await (const event of bench.replica.feed.read(cursor, new AbortController().signal))
+      for await (const event of bench.replica.reader.feed.read(cursor, new AbortController().signal))
         if (event.kind !== 'idle') return event;
       return undefined;
     })();
@@ -241,10 +245,10 @@ describe('deleting a host', () => {
     await bench.submit(report('a', now), report('b', now));
     const first = bench.reportsIndex;
     bench.target.isFailing = true;
-    await bench.replica.deleteHost('a');
+    await bench.replica.writer.deleteHost('a');
     await bench.submit(report('a', now + 1, 2));
-    expect((await bench.replica.query.range('a', 0, now + 10, 10)).reports).toHaveLength(1);
-    expect((await bench.replica.query.point('a', now)).reports).toEqual([]);
+    expect((await bench.replica.reader.query.range('a', 0, now + 10, 10)).reports).toHaveLength(1);
+    expect((await bench.replica.reader.query.point('a', now)).reports).toEqual([]);
     bench.target.isFailing = false;
     await bench.clock.advance(5_000);
     expect(bench.target.written.map(({ hostId, timestamp }) => [hostId, timestamp - now])).toEqual([
@@ -264,15 +268,15 @@ describe('deleting a host', () => {
     await bench.submit(report('a', now));
     await bench.clock.advance(1_000);
     bench.target.forget = () => Promise.reject(new Fault('unavailable', 'not now'));
-    await bench.replica.deleteHost('a');
+    await bench.replica.writer.deleteHost('a');
     await bench.submit(report('a', now + 1, 2));
-    const { reports, missing } = await bench.replica.query.range('a', 0, now + 10, 10);
+    const { reports, missing } = await bench.replica.reader.query.range('a', 0, now + 10, 10);
     expect([reports.map(({ timestamp }) => timestamp), missing]).toEqual([[now + 1], []]);
   });
 
   test('fails with not_found for an unknown host', async () => {
     const bench = newBench();
-    await expect(bench.replica.deleteHost('a')).rejects.toMatchObject({ code: 'not_found' });
+    await expect(bench.replica.writer.deleteHost('a')).rejects.toMatchObject({ code: 'not_found' });
   });
 
   test('happens automatically after a long silence', async () => {
@@ -309,11 +313,11 @@ test('a log that cannot be read for a while is read again', async () => {
   bench.target.written.length = 0;
   Object.assign(bench.target, { server: 'second', data: 'second' });
   await bench.clock.advance(5_000);
-  expect(bench.replica.flusher.state).toBe('failing');
-  expect(bench.replica.flusher.detail).toContain('the log cannot be read: input/output error');
+  expect(bench.replica.flush.flusher.state).toBe('failing');
+  expect(bench.replica.flush.flusher.detail).toContain('the log cannot be read: input/output error');
   Reflect.deleteProperty(bench.log, 'read');
   await bench.clock.advance(5_000);
-  expect(bench.replica.flusher.state).toBe('ok');
+  expect(bench.replica.flush.flusher.state).toBe('ok');
   expect(bench.target.written).toHaveLength(2);
 });
 

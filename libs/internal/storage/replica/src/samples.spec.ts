@@ -1,35 +1,39 @@
 import { Fault, TokenBucket } from '@ringwatch/kernel';
 import { readEntry } from '@ringwatch/partition';
-import { HostSamples, type HostSeries, type SampleCounts, type StoredPages } from '@ringwatch/samples';
+import { HostSamples, type HostSeries } from '@ringwatch/samples';
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { loadReport, MemoryTarget, ReplicaBench } from './fake.ts';
+import { loadReport } from './fake.ts';
+import { PartitionBench } from './fake-partition.ts';
+import { FakeTarget } from './fake-target.ts';
 import { EntryCache } from './log/entry-cache.ts';
 import { ENTRY_SAMPLES, type SampleOutcome } from './log/sample-submissions.ts';
 import type { Missing } from './read/missing.ts';
 import type { SampleSelection } from './read/sample-reader.ts';
-import type { ReplicaOptions } from './legacy/replica.ts';
+import type { ReplicaOptions } from './replica-options.ts';
+import type { SampleStore } from './target.ts';
 
-class SampleTarget extends MemoryTarget {
+class SampleTarget extends FakeTarget {
   readonly flushed: HostSeries[] = [];
 
-  async writeSamples(hosts: readonly HostSeries[]): Promise<SampleCounts> {
-    await this.identity();
-    this.flushed.push(...hosts);
-    return { written: 0, duplicates: 0, conflicts: 0, expired: 0 };
-  }
-
-  async pages(): Promise<StoredPages> {
-    await this.identity();
-    return { pages: [], unreadable: [], nextStart: undefined };
-  }
+  override samples: SampleStore = {
+    write: async (hosts) => {
+      await this.identity();
+      this.flushed.push(...hosts);
+      return { written: 0, duplicates: 0, conflicts: 0, expired: 0 };
+    },
+    pages: async () => {
+      await this.identity();
+      return { pages: [], unreadable: [], nextStart: undefined };
+    },
+  };
 }
 
-let bench: ReplicaBench;
+let bench: PartitionBench;
 let target: SampleTarget;
 
 function open(options: Partial<ReplicaOptions> = {}): void {
   target = new SampleTarget();
-  bench = new ReplicaBench({ target, ...options });
+  bench = new PartitionBench({ target, ...options });
 }
 
 afterEach(() => bench.close());
@@ -44,7 +48,7 @@ function samplesOf(hostId: string, keys: readonly string[]): HostSamples {
 }
 
 async function submit(...hosts: HostSamples[]): Promise<SampleOutcome> {
-  const submitted = bench.replica.submitSamples({ hosts, metadata: [] });
+  const submitted = bench.replica.writer.submitSamples({ hosts, metadata: [] });
   const [outcome] = await Promise.all([submitted, bench.clock.advance(600)]);
   return outcome;
 }
@@ -52,7 +56,12 @@ async function submit(...hosts: HostSamples[]): Promise<SampleOutcome> {
 async function scan(hostId: string, start: number): Promise<{ keys: string[]; gaps: Missing[] }> {
   const hosts = [bench.replica.state.hosts.get(hostId) ?? []].flat();
   const result = { keys: [] as string[], gaps: [] as Missing[] };
-  for await (const part of bench.replica.scanSamples({ hosts, start, end: Infinity, pause: () => undefined }))
+  for await (const part of bench.replica.reader.scanSamples({
+    hosts,
+    start,
+    end: Infinity,
+    pause: () => undefined,
+  }))
     if (part.kind === 'end') result.gaps.push(...part.gaps);
     else result.keys.push(...part.series.map(({ key }) => key));
   return result;
@@ -83,7 +92,7 @@ test('series count against a limit from their proposal until the log is trimmed'
   await bench.clock.advance(1);
   const release = holdProposals();
   const hosts = [samplesOf('a', keysOf(ENTRY_SAMPLES * 2))];
-  const submitted = bench.replica.submitSamples({ hosts, metadata: [] });
+  const submitted = bench.replica.writer.submitSamples({ hosts, metadata: [] });
   await bench.clock.advance(1);
   release();
   expect(await submitted).toMatchObject({ accepted: ENTRY_SAMPLES + 1 });
@@ -104,8 +113,8 @@ test('samples that a deletion of their host overtakes are logged again with thei
   open();
   await submit(samplesOf('a', ['old', 'kept']));
   const release = holdProposals();
-  const deleted = bench.replica.deleteHost('a');
-  const submitted = bench.replica.submitSamples({ hosts: [samplesOf('a', ['kept'])], metadata: [] });
+  const deleted = bench.replica.writer.deleteHost('a');
+  const submitted = bench.replica.writer.submitSamples({ hosts: [samplesOf('a', ['kept'])], metadata: [] });
   await bench.clock.advance(1);
   release();
   await deleted;
@@ -126,7 +135,7 @@ test('a write that exceeds the size limit of an entry is split', async () => {
 });
 
 test('a host without packed history is refused with the remedy', async () => {
-  open({ target: new MemoryTarget() });
+  open({ target: new FakeTarget() });
   const { accepted, refusals } = await submit(samplesOf('a', keysOf(2)));
   expect(accepted).toBe(0);
   expect(refusals[0]?.fault.message).toMatch(/set the layout/);
@@ -175,7 +184,7 @@ test('samples invalidate cached results of their windows only', async () => {
   const samples = samplesOf('a', ['m']);
   for (const agoMs of [3_600_000, 7_200_000]) samples.add('m', bench.clock.nowMs() - agoMs, 1);
   await submit(samples);
-  const { revisions } = bench.replica;
+  const { revisions } = bench.replica.reader;
   const changed = [3_600, 5_400].map((ago) => revisions.revisionOf(bench.now - ago - 1, bench.now - ago) > 0);
   expect(changed).toEqual([true, false]);
 });
@@ -184,13 +193,13 @@ test('a host with only derived samples is not listed until it has other data', a
   open();
   const hosts = ['a', 'b'].map((hostId) => samplesOf(hostId, ['rule']));
   await Promise.all([
-    bench.replica.submitSamples({ hosts, metadata: [], isDerived: true }),
+    bench.replica.writer.submitSamples({ hosts, metadata: [], isDerived: true }),
     bench.clock.advance(2),
   ]);
-  expect(bench.replica.hostRetention.listedCount).toBe(0);
+  expect(bench.replica.reader.hostRetention.listedCount).toBe(0);
   await submit(samplesOf('a', ['m']));
   await bench.submit(loadReport('b', bench.now));
-  expect(bench.replica.hostRetention.listedCount).toBe(2);
+  expect(bench.replica.reader.hostRetention.listedCount).toBe(2);
 });
 
 test('a scan reads the stored history of a host that was restored from its oldest sample', async () => {
@@ -199,7 +208,7 @@ test('a scan reads the stored history of a host that was restored from its oldes
   const nowMs = bench.clock.nowMs();
   restored.add('up', nowMs - 600_000, 1);
   await submit(restored);
-  const pages = vi.spyOn(target, 'pages');
+  const pages = vi.spyOn(target.samples, 'pages');
   await scan('a', nowMs / 1_000 - 300);
   expect(pages).toHaveBeenCalledOnce();
 });
@@ -209,7 +218,7 @@ describe('a feed of samples', () => {
   function follow(filter: Partial<SampleSelection> = {}): string[] {
     const budget = new TokenBucket(250, bench.clock.monotonicMs());
     const selection = { matchesHost: () => true, matchesSeries: () => true, budget, ...filter };
-    const events = bench.replica.feed.read(
+    const events = bench.replica.reader.feed.read(
       { logId: 'memory', fromIndex: 1 },
       new AbortController().signal,
       selection,
@@ -232,7 +241,7 @@ describe('a feed of samples', () => {
     const lines = follow({ matchesHost: (hostId) => hostId === 'a', matchesSeries });
     await bench.submit(loadReport('a', bench.now));
     for (const count of [2, 3]) await submit(samplesOf('a', keysOf(count)), samplesOf('b', keysOf(count)));
-    for (const hostId of ['a', 'b']) await bench.replica.deleteHost(hostId);
+    for (const hostId of ['a', 'b']) await bench.replica.writer.deleteHost(hostId);
     await bench.clock.advance(100);
     expect(lines).toEqual(['a:m0', 'a:m0 a:m2', 'deleted a']);
     expect(matchesSeries).toHaveBeenCalledTimes(3);
@@ -242,7 +251,7 @@ describe('a feed of samples', () => {
     open();
     await submit(samplesOf('a', ['old']));
     await submit(samplesOf('a', ['old']));
-    await bench.replica.deleteHost('a');
+    await bench.replica.writer.deleteHost('a');
     await submit(samplesOf('a', ['new']));
     const lines = follow();
     await bench.clock.advance(100);

@@ -65,8 +65,9 @@ async function compareWithReports(bench: QueryBench, reader: PartitionReader, se
       }
     }
     for (const hostId of HOSTS)
-      for (const report of (await bench.benchOf(hostId).replica.query.range(hostId, start, end, 10_000))
-        .reports)
+      for (const report of (
+        await bench.benchOf(hostId).replica.reader.query.range(hostId, start, end, 10_000)
+      ).reports)
         for (const [key, value] of Object.entries(toPlain(report).metrics))
           if (/^[ab]/.test(key)) expected.push(`${hostId} ${report.timestamp} ${key} ${value}`);
     expect(found.sort(), `seed ${seed}, round ${round}`).toEqual(expected.sort());
@@ -142,7 +143,7 @@ describe.each(['local', 'remote', 'routed'] as const)('the %s reader', (name) =>
   test('returns nothing of a deleted host, even before the store has deleted it', async () => {
     const { bench, reader } = await fleet('shared');
     const { replica } = bench.benchOf('db-1');
-    await replica.deleteHost('db-1');
+    await replica.writer.deleteHost('db-1');
     const sent = bench.benchOf('db-1').send(reportOf('db-1', bench.now, { load: 9 }));
     await bench.advance(0.001);
     await sent;
@@ -151,7 +152,7 @@ describe.each(['local', 'remote', 'routed'] as const)('the %s reader', (name) =>
 
   test('returns the status of each partition, and its deletions on request', async () => {
     const { bench, reader } = await fleet();
-    const deleted = bench.benchOf('db-1').replica.deleteHost('db-1', 'ops');
+    const deleted = bench.benchOf('db-1').replica.writer.deleteHost('db-1', 'ops');
     await bench.advance(0.002);
     await deleted;
     const { signal } = new AbortController();

@@ -1,5 +1,4 @@
 import { TopHostsRequest, type QueryRequest } from '@ringwatch/contracts';
-import { partsOf } from '@ringwatch/replica/internal/fake';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { HOUR, minutely, TypedBench } from '../consumers/typed/typed-bench.suite.ts';
 import { ask, QueryBench, reportOf } from '../query-bench.suite.ts';
@@ -54,7 +53,7 @@ test('an imported series with the labels of a reported series is merged with it'
 
 test('an instance matcher reads no other host, unless that host has series with host_name', async () => {
   const { bench, data } = await fleet();
-  const scans = bench.benches.map(({ replica }) => vi.spyOn(partsOf(replica).reader, 'scanSamples'));
+  const scans = bench.benches.map(({ replica }) => vi.spyOn(replica.reader, 'scanSamples'));
   expect((await data({ expression: '{instance="10.0.0.7:80"}' })).result).toHaveLength(2);
   const hosts = scans.flatMap(({ mock }) => mock.calls.flatMap(([scan]) => scan.hosts));
   expect(hosts.map(({ hostId }) => hostId)).toEqual(['db-1']);
@@ -109,7 +108,9 @@ test('metadata has each description once, and a limited token sees nothing of ot
   const { bench, data } = await fleet();
   vi.setSystemTime(bench.now * 1_000);
   onTestFinished(() => void vi.useRealTimers());
-  const sent = bench.benches.map(({ replica }) => replica.submitSamples({ hosts: [], metadata: [WAIT] }));
+  const sent = bench.benches.map(({ replica }) =>
+    replica.writer.submitSamples({ hosts: [], metadata: [WAIT] }),
+  );
   await Promise.all([...sent, bench.advance(0.002)]);
   const { name, ...description } = WAIT;
   expect(await data({ kind: 'metadata', name })).toEqual({ [name]: [description] });

@@ -10,7 +10,7 @@ async function record(bench: QueryBench, hostId: string, key: string, value = 1)
   samples.add(key, Math.round(bench.now * 1_000), value);
   const written = bench
     .benchOf(hostId)
-    .replica.submitSamples({ hosts: [samples], metadata: [], isDerived: true });
+    .replica.writer.submitSamples({ hosts: [samples], metadata: [], isDerived: true });
   await bench.advance(1);
   await written;
 }

@@ -1,12 +1,12 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import type { SubscriptionSource } from './subscription-stream.ts';
 
 /** A broker that serves all partitions. */
-export function soleSource(replicas: () => readonly Replica[]): SubscriptionSource {
+export function soleSource(replicas: () => readonly PartitionReplica[]): SubscriptionSource {
   return {
     partitionCount: replicas().length,
-    feedOf: (partition) => replicas()[partition]?.feed,
+    feedOf: (partition) => replicas()[partition]?.reader.feed,
     servesAll: () => true,
     replicasOf: () => [],
     relay: () => {

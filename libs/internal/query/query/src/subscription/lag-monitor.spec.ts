@@ -1,6 +1,6 @@
 import { sleep } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { ReplicaBench } from '@ringwatch/replica/fake';
+import { PartitionBench } from '@ringwatch/replica/internal/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { soleSource } from './feed-source.suite.ts';
@@ -20,7 +20,7 @@ class Feeds {
 
   constructor(overrides: Partial<FeedSource> = {}, Monitor = LagMonitor) {
     const { clock } = this;
-    const { replica } = new ReplicaBench({ clock, defer: queueMicrotask });
+    const { replica } = new PartitionBench({ clock, defer: queueMicrotask });
     const monitor = new Monitor(clock);
     const source = {
       ...soleSource(() => [replica]),

@@ -13,12 +13,12 @@ import {
 } from '@ringwatch/metrics';
 import { reportsEntry } from '@ringwatch/partition';
 import { EntryCache } from '@ringwatch/replica';
-import { ReplicaBench } from '@ringwatch/replica/fake';
+import { PartitionBench } from '@ringwatch/replica/internal/fake';
 import { afterEach, expect, test } from 'vitest';
 import { soleSource } from './feed-source.suite.ts';
 import { serveSubscription } from './subscription-stream.ts';
 
-const open: ReplicaBench[] = [];
+const open: PartitionBench[] = [];
 afterEach(async () => {
   for (const bench of open.splice(0)) await bench.close();
 });
@@ -45,10 +45,10 @@ class FakeCall extends EventEmitter {
   }
 }
 
-function newBenches(count: number): ReplicaBench[] {
+function newBenches(count: number): PartitionBench[] {
   // Every second replica has no cache and reads from the log, which is slower.
   const benches = Array.from({ length: count }, (_, i) => {
-    return new ReplicaBench(i % 2 === 0 ? {} : { cache: new EntryCache(1) });
+    return new PartitionBench(i % 2 === 0 ? {} : { cache: new EntryCache(1) });
   });
   open.push(...benches);
   return benches;
@@ -57,7 +57,7 @@ function newBenches(count: number): ReplicaBench[] {
 /** Serves `call` from the first entry of each partition. */
 function serve(
   call: FakeCall,
-  benches: readonly ReplicaBench[],
+  benches: readonly PartitionBench[],
   cursors = benches.map((_, partition) => ({ partition, logId: 'memory', fromIndex: 1 })),
 ): Promise<void> {
   const source = soleSource(() => benches.map(({ replica }) => replica));
@@ -78,7 +78,7 @@ function reportOf(hostId: string, timestamp: number, key: string): Report {
 }
 
 test('the subscriber receives a schema that first appeared in a duplicate', async () => {
-  const [bench] = newBenches(1) as [ReplicaBench];
+  const [bench] = newBenches(1) as [PartitionBench];
   const { now } = bench;
   await bench.submit(reportOf('a', now, 'load1'));
   const cursor = { partition: 0, logId: 'memory', fromIndex: bench.reportsIndex + 1 };
@@ -93,7 +93,7 @@ test('the subscriber receives a schema that first appeared in a duplicate', asyn
 });
 
 test('a heartbeat advances the cursor over an entry without events', async () => {
-  const [bench] = newBenches(1) as [ReplicaBench];
+  const [bench] = newBenches(1) as [PartitionBench];
   for (let i = 0; i < 2; i++) await bench.submit(reportOf('a', Math.floor(bench.now), 'load1'));
   const duplicateIndex = bench.reportsIndex;
   const call = new FakeCall();
@@ -107,7 +107,7 @@ test('a heartbeat advances the cursor over an entry without events', async () =>
 });
 
 test('reports are delivered although another report of their entry has a lost schema', async () => {
-  const [bench] = newBenches(1) as [ReplicaBench];
+  const [bench] = newBenches(1) as [PartitionBench];
   const reports = [reportOf('a', bench.now, 'load1'), reportOf('b', bench.now, 'load5')];
   const block = encodeBlock(reports, (hash) => hash === schemaOf(['load1']).hash);
   await bench.log.propose(reportsEntry(block, bench.clock.nowMs()));
@@ -142,7 +142,7 @@ test.each([5, 7, 8, 9, 10])(
 );
 
 test('a lagging subscriber continues on the replica of an installed snapshot', async () => {
-  const [before, after] = [new ReplicaBench({ cache: new EntryCache(1) }), new ReplicaBench()];
+  const [before, after] = [new PartitionBench({ cache: new EntryCache(1) }), new PartitionBench()];
   open.push(before, after);
   for (const bench of [before, after]) await bench.submit(reportOf('a', bench.now, 'load1'));
   await after.submit(reportOf('b', after.now, 'load1'));

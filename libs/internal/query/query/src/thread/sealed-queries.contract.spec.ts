@@ -159,7 +159,7 @@ test('sealing changes no result, with late data, a deletion and expiry', { timeo
   await compare('late data sealed');
 
   await inBoth(async (bench) => {
-    await Promise.all([bench.benchOf('b').replica.deleteHost('b'), bench.advance(0.002)]);
+    await Promise.all([bench.benchOf('b').replica.writer.deleteHost('b'), bench.advance(0.002)]);
     await bench.submit(reportOf('b', bench.hourAgo(0) + 1, { load1: 1 }));
   });
   await compare('a host deleted and created again');

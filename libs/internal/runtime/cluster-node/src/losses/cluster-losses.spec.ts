@@ -1,8 +1,8 @@
 import { ControlState, encodeControl } from '@ringwatch/cluster';
 import type { AnyControlEntry } from '@ringwatch/cluster/internal';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { loadReport, MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
-import { partsOf } from '@ringwatch/replica/internal/fake';
+import { loadReport } from '@ringwatch/replica/fake';
+import { FakeTarget, PartitionBench } from '@ringwatch/replica/internal/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import type { HostedPartition } from '../hosting/hosted-partition.ts';
 import { ClusterLosses } from './cluster-losses.ts';
@@ -11,8 +11,8 @@ import type { FoundLoss } from './found-loss.ts';
 
 function open() {
   const clock = new FakeClock();
-  const target = new MemoryTarget();
-  const bench = new ReplicaBench({ target });
+  const target = new FakeTarget();
+  const bench = new PartitionBench({ target });
   onTestFinished(() => bench.close());
   const control = {
     state: ControlState.founded({ clusterId: 'c', partitions: 1, members: [], replicas: [[]] }),
@@ -26,7 +26,7 @@ function open() {
   const peerLosses: FoundLoss[] = [];
   const losses = new ClusterLosses({
     partitions: {
-      local: new Map([[0, { replica: partsOf(bench.replica) } as unknown as HostedPartition]]),
+      local: new Map([[0, { replica: bench.replica } as unknown as HostedPartition]]),
     },
     history: { isComplete: () => true },
     control,

@@ -13,9 +13,9 @@ import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { Report } from '@ringwatch/metrics';
 import { clusterOf, packedTierOf, type PartitionSettings, type StorageRoute } from '@ringwatch/partition';
-import type { StorageTarget } from '@ringwatch/replica';
-import { loadReport, MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
-import { partsOf } from '@ringwatch/replica/internal/fake';
+import { loadReport, MemoryTarget } from '@ringwatch/replica/fake';
+import type { Target } from '@ringwatch/replica/internal';
+import { FakeTarget, PartitionBench } from '@ringwatch/replica/internal/fake';
 import { expect } from 'vitest';
 import { FormerStorage } from './former-storage.ts';
 import { findLostHistory } from './lost-history.ts';
@@ -58,7 +58,7 @@ export class DetachModel {
   /** By storage cluster. Two names can stand for one server. */
   readonly #servers = new Map(CLUSTERS.map((name) => [name, new Server(name)]));
   readonly #accepted: Report[] = [];
-  readonly #bench: ReplicaBench;
+  readonly #bench: PartitionBench;
   readonly #storage: FormerStorage;
   #settings: PartitionSettings = LIMITS;
   #identities = 0;
@@ -68,12 +68,12 @@ export class DetachModel {
 
   constructor(seed: number) {
     this.#random = new SeededRandom(seed);
-    this.#bench = new ReplicaBench({
+    this.#bench = new PartitionBench({
       target: this.#targetOf('main'),
       otherTarget: (tier) => this.#targetOf(tier),
       settings: () => this.#settings,
     });
-    const partitions = { replica: () => partsOf(this.#bench.replica) };
+    const partitions = { replica: () => this.#bench.replica };
     this.#storage = new FormerStorage({ partitions, clusterVersion: () => 10 });
   }
 
@@ -139,7 +139,7 @@ export class DetachModel {
   #emptyServer(): void {
     const cluster = this.#pick(CLUSTERS);
     const server = this.#serverOf(cluster);
-    const { state, targets } = partsOf(this.#bench.replica);
+    const { state, targets } = this.#bench.replica;
     const believed = targets.markOf(packedTierOf(cluster))?.believed ?? 0;
     if (server.movedSince > Math.min(state.firstIndex - 1, believed)) return;
     this.#hasLostData = true;
@@ -198,13 +198,13 @@ export class DetachModel {
   async #check(): Promise<void> {
     await this.#heal(SETTLE_MS);
     for (const hostId of HOSTS) await this.#checkHost(hostId);
-    const losses = findLostHistory(partsOf(this.#bench.replica), true);
+    const losses = findLostHistory(this.#bench.replica, true);
     if (!this.#hasLostData) expect(losses, 'false loss').toEqual([]);
   }
 
   async #checkHost(hostId: string): Promise<void> {
     const { replica, now } = this.#bench;
-    const { reports, missing } = await this.#runToEnd(replica.query.range(hostId, 0, now + 1, 1_000));
+    const { reports, missing } = await this.#runToEnd(replica.reader.query.range(hostId, 0, now + 1, 1_000));
     const unread = missing.filter(({ cause }) => cause !== 'lost');
     expect(unread, 'a former storage cluster is needed').toEqual([]);
     if (!this.#hasLostData) expect(missing, 'false loss').toEqual([]);
@@ -233,13 +233,11 @@ export class DetachModel {
     return work;
   }
 
-  #targetOf(tier: string): StorageTarget {
+  #targetOf(tier: string): Target {
     const cluster = clusterOf(tier);
     const store = (): MemoryTarget =>
       this.#serverOf(cluster)[tier === packedTierOf(cluster) ? 'packed' : 'raw'];
-    return {
-      id: 'memory',
-      scope: 'shared',
+    return Object.assign(new FakeTarget(), {
       retentionMs: () => RETENTION_MS,
       write: (reports) => store().write(reports),
       forget: (hostIds) => store().forget(hostIds),
@@ -249,7 +247,7 @@ export class DetachModel {
         await this.#disturb?.();
         return store().range(hostId, start, end, limit);
       },
-    };
+    } satisfies Partial<Target>);
   }
 
   #currentServerOf(hostId: string): Server {

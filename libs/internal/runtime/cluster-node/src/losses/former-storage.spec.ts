@@ -1,6 +1,6 @@
 import type { PartitionSettings, StorageRoute } from '@ringwatch/partition';
-import { loadReport, MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
-import { partsOf } from '@ringwatch/replica/internal/fake';
+import { loadReport } from '@ringwatch/replica/fake';
+import { FakeTarget, PartitionBench } from '@ringwatch/replica/internal/fake';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { FormerStorage } from './former-storage.ts';
 import { findLostHistory } from './lost-history.ts';
@@ -13,16 +13,16 @@ const TRIM_MS = 300_000;
 /** Starts a replica whose host `a` has one report in `main`, and none in the log. */
 async function open(clusterVersion = 10) {
   const keepWatermark = vi.fn<() => boolean>(() => true);
-  const main = Object.assign(new MemoryTarget(), { keepWatermark });
-  const mainRaw = new MemoryTarget();
-  const next = Object.assign(new MemoryTarget(), { data: 'next' });
-  const nextRaw = Object.assign(new MemoryTarget(), { data: 'next' });
+  const main = Object.assign(new FakeTarget(), { keepWatermark });
+  const mainRaw = new FakeTarget();
+  const next = Object.assign(new FakeTarget(), { data: 'next' });
+  const nextRaw = Object.assign(new FakeTarget(), { data: 'next' });
   const tiers = new Map([
     ['main/packed', main],
     ['next/packed', next],
   ]);
   let settings: PartitionSettings = LIMITS;
-  const bench = new ReplicaBench({
+  const bench = new PartitionBench({
     target: mainRaw,
     settings: () => settings,
     otherTarget: (tier) => tiers.get(tier) ?? nextRaw,
@@ -35,7 +35,7 @@ async function open(clusterVersion = 10) {
   await route([]);
   await bench.submit(loadReport('a', bench.now));
   await bench.clock.advance(TRIM_MS);
-  const replica = partsOf(bench.replica);
+  const replica = bench.replica;
   const storage = new FormerStorage({
     partitions: { replica: () => replica },
     clusterVersion: () => clusterVersion,
@@ -50,7 +50,7 @@ async function open(clusterVersion = 10) {
     mainRaw.data = data;
     await bench.clock.advance(10_000);
   };
-  const read = () => bench.replica.query.range('a', 0, bench.now + 1, 10);
+  const read = () => bench.replica.reader.query.range('a', 0, bench.now + 1, 10);
   return { bench, replica, main, next, storage, route, detach, move, replaceMain, read };
 }
 

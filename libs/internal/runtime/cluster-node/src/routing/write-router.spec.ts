@@ -24,9 +24,8 @@ import { Block, encodeBlock, packValues, schemaOf, SchemaTable, type Selection }
 import { PartitionState } from '@ringwatch/partition';
 import type { RetireHost } from '@ringwatch/partition/internal';
 import { EntryCache } from '@ringwatch/replica';
-import { MemoryTarget } from '@ringwatch/replica/fake';
 import { PartitionReplica } from '@ringwatch/replica/internal';
-import { adaptTarget, MemoryLog } from '@ringwatch/replica/internal/fake';
+import { DISCARDED_SAMPLES, FakeTarget, MemoryLog } from '@ringwatch/replica/internal/fake';
 import { HostSamples } from '@ringwatch/samples';
 import { afterEach, expect, test } from 'vitest';
 import { PeerChannels } from './peer-channels.ts';
@@ -39,9 +38,6 @@ const GRPC_CODES: Readonly<Record<string, number>> = { not_found: 5, unavailable
 const closers: (() => unknown)[] = [];
 afterEach(() => Promise.all(closers.splice(0).map(async (close) => close())));
 
-/** A leader accepts samples only if its store does. These specs never read them back. */
-const writeSamples = async () => ({ written: 0, duplicates: 0, conflicts: 0, expired: 0 });
-
 function newReplica(): PartitionReplica {
   const log = new MemoryLog();
   const replica = new PartitionReplica({
@@ -50,7 +46,7 @@ function newReplica(): PartitionReplica {
     logger: silentLogger,
     state: new PartitionState(QUOTAS),
     log,
-    target: adaptTarget(Object.assign(new MemoryTarget(), { writeSamples })),
+    target: Object.assign(new FakeTarget(), { samples: DISCARDED_SAMPLES }),
     cache: new EntryCache(),
     defer: (run) => void setImmediate(run),
     settings: () => QUOTAS,

@@ -1,24 +1,25 @@
 import { HostSamples } from '@ringwatch/samples';
 import { expect, onTestFinished, test } from 'vitest';
-import { MemoryTarget, ReplicaBench } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
+import { DISCARDED_SAMPLES, FakeTarget, makeLocal } from '../fake-target.ts';
 
 /** The series `x` of the host `h` has had a sample every minute. */
 async function open() {
-  const counts = { written: 0, duplicates: 0, conflicts: 0, expired: 0, refused: 0 };
-  const methods = { scope: 'local', deleteSeries: async () => undefined, writeSamples: async () => counts };
-  const bench = new ReplicaBench({ target: Object.assign(new MemoryTarget(), methods) });
+  const target = makeLocal(new FakeTarget());
+  target.samples = DISCARDED_SAMPLES;
+  const bench = new PartitionBench({ target });
   onTestFinished(() => bench.close());
   const { replica, clock } = bench;
   const send = async (kind: 'sample' | 'marker', agoMs = 0) => {
     const samples = new HostSamples('h');
     samples.add('x', clock.nowMs() - agoMs, 1, kind === 'marker');
-    const sent = replica.submitSamples({ hosts: [samples], metadata: [] });
+    const sent = replica.writer.submitSamples({ hosts: [samples], metadata: [] });
     await clock.advance(2);
     expect(await sent).toMatchObject({ accepted: 1, refusals: [] });
   };
   const series = [{ hostIds: ['h'], origin: 'imported' }] as const;
   const deleteFrom = (startMs: number) =>
-    replica.deleteSeries({ id: 'a', by: '', description: '', startMs, endMs: clock.nowMs(), series });
+    replica.writer.deleteSeries({ id: 'a', by: '', description: '', startMs, endMs: clock.nowMs(), series });
   await send('sample', 60_000);
   await send('sample');
   return { replica, clock, send, deleteFrom };
@@ -34,7 +35,7 @@ test.each([15_000, 600_000])('a marker %i ms after a deletion creates no series'
 
 test('a marker does not create a deleted host again', async () => {
   const { replica, send } = await open();
-  await replica.deleteHost('h');
+  await replica.writer.deleteHost('h');
   await send('marker');
   expect(replica.state.hosts.size).toBe(0);
 });

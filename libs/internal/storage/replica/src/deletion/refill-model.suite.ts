@@ -4,8 +4,8 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf, toPlain, type Report } from '@ringwatch/metrics';
 import { readEntry } from '@ringwatch/partition';
 import { Mask, type Tombstone } from '@ringwatch/partition/internal/tombstones';
-import { loadReport, ReplicaBench } from '../fake.ts';
-import { partsOf } from '../legacy/replica.ts';
+import { loadReport } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
 import { refillReports } from './refill-reports.ts';
 
 const KEYS = ['a', 'b', 'c'];
@@ -15,7 +15,7 @@ const STEPS = 300;
 type Metrics = Record<string, number>;
 
 export class RefillModel {
-  readonly #bench = new ReplicaBench();
+  readonly #bench = new PartitionBench();
   readonly #start = Math.floor(this.#bench.now) - SLOTS;
   readonly #expected = new Map<number, Metrics>();
   readonly #random: SeededRandom;
@@ -77,7 +77,7 @@ export class RefillModel {
       key === undefined ? undefined : [[{ name: '__name__', type: '=', value: key } as const]];
     const series = [{ hostIds: ['h'], origin: 'reported', selectors }] as const;
     const range = { startMs: start * 1_000, endMs: end * 1_000 };
-    await this.#bench.replica.deleteSeries({
+    await this.#bench.replica.writer.deleteSeries({
       id: String(this.#random.next()),
       by: '',
       description: '',
@@ -107,7 +107,7 @@ export class RefillModel {
     }
     try {
       this.#refilled += await refillReports(
-        { replica: partsOf(replica).reader, log: { propose }, keptMs: Infinity },
+        { replica: replica.reader, log: { propose }, keptMs: Infinity },
         backup,
       );
       for (const [time, metrics] of filled) this.#expected.set(time, metrics);
@@ -118,7 +118,7 @@ export class RefillModel {
   }
 
   async #check(): Promise<void> {
-    const { reports } = await this.#bench.replica.query.range('h', 0, this.#start + SLOTS, SLOTS);
+    const { reports } = await this.#bench.replica.reader.query.range('h', 0, this.#start + SLOTS, SLOTS);
     const found = new Map(reports.map((report) => [report.timestamp, toPlain(report).metrics]));
     for (const time of new Set([...found.keys(), ...this.#expected.keys()])) {
       for (const key of KEYS) {

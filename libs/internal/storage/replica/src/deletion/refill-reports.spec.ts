@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { seedList } from '../../../../../../tools/services/seeds.mjs';
-import { loadReport, ReplicaBench } from '../fake.ts';
-import { partsOf } from '../legacy/replica.ts';
+import { loadReport } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
 import { RefillModel } from './refill-model.suite.ts';
 import { refillReports } from './refill-reports.ts';
 
@@ -44,11 +44,10 @@ test.each([
 );
 
 test('reports that the store has dropped return although the log still has them', async () => {
-  const bench = new ReplicaBench();
+  const bench = new PartitionBench();
   const { replica, log, target, clock } = bench;
-  Object.assign(target, { deleteSeries: async () => undefined });
   const backup = [loadReport('h', bench.now - 1), loadReport('h', bench.now)];
-  const refill = () => refillReports({ replica: partsOf(replica).reader, log, keptMs: Infinity }, backup);
+  const refill = () => refillReports({ replica: replica.reader, log, keptMs: Infinity }, backup);
   await bench.submit(...backup);
   await clock.advance(5_000);
   expect(await refill()).toBe(0);

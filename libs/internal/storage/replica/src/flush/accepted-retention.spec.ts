@@ -1,6 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { loadReport, MemoryTarget, ReplicaBench } from '../fake.ts';
-import type { StorageTarget } from '../legacy/storage-target.ts';
+import { loadReport } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
+import { FakeTarget } from '../fake-target.ts';
+import type { Target } from '../target.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -12,17 +14,17 @@ test.each([
   let days = 60;
   const past: { untilMs: number; retentionMs: number }[] = [];
   const writtenDays: Record<string, number> = {};
-  const write: StorageTarget['write'] = async (reports, { retentionMs }) => {
+  const write: Target['write'] = async (reports, { retentionMs }) => {
     for (const { hostId } of reports) writtenDays[hostId] = retentionMs(hostId) / DAY_MS;
     return reports.map(() => 'written');
   };
-  const target = Object.assign(new MemoryTarget(), {
+  const target = Object.assign(new FakeTarget(), {
     write,
     isFailing: true,
     retentionMs: () => days * DAY_MS,
-    chunks: () => Promise.reject(new Error('no read is expected')),
+    packed: { chunks: () => Promise.reject(new Error('no read is expected')) },
   });
-  const bench = new ReplicaBench({ target, pastRetentionsOf: () => past });
+  const bench = new PartitionBench({ target, pastRetentionsOf: () => past });
   onTestFinished(() => bench.close());
   await bench.submit(loadReport('before', bench.now));
   await bench.clock.advance(1_000);

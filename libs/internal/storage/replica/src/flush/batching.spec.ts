@@ -1,10 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { loadReport as report, ReplicaBench } from '../fake.ts';
+import { loadReport as report } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
 import { Ledger } from '../log/ledger.ts';
 import { WriteBatcher } from './batching.ts';
 
-function newBench(): ReplicaBench {
-  const bench = new ReplicaBench();
+function newBench(): PartitionBench {
+  const bench = new PartitionBench();
   onTestFinished(() => bench.close());
   return bench;
 }
@@ -39,7 +40,7 @@ test('flushes the applied entries on request, and batches later entries again', 
   Object.assign(bench.target, { gatherMs: 600_000 });
   await bench.clock.advance(1_700);
   await bench.submit(report('a', bench.now));
-  const flushed = bench.replica.flusher.flushNow(60_000).then(() => bench.target.written.length);
+  const flushed = bench.replica.flush.flusher.flushNow(60_000).then(() => bench.target.written.length);
   await bench.clock.advance(300);
   expect(await flushed).toBe(1);
   await bench.submit(report('b', bench.now));
@@ -52,7 +53,7 @@ test('a requested flush stops waiting for a store that fails', async () => {
   await bench.clock.advance(1_700);
   bench.target.isFailing = true;
   await bench.submit(report('a', bench.now));
-  const flushed = bench.replica.flusher.flushNow(1_000).then(() => bench.target.written.length);
+  const flushed = bench.replica.flush.flusher.flushNow(1_000).then(() => bench.target.written.length);
   await bench.clock.advance(1_100);
   expect(await flushed).toBe(0);
 });
@@ -115,10 +116,10 @@ test('does not wait if the unflushed entries have no reports', async () => {
   const bench = newBench();
   Object.assign(bench.target, { gatherMs: 600_000 });
   await bench.clock.advance(20_000);
-  expect(bench.replica.unflushedBytes).toBe(0);
+  expect(bench.replica.flush.unflushedBytes).toBe(0);
   await bench.submit(report('a', bench.now));
   await bench.clock.advance(20_000);
-  expect(bench.replica.unflushedBytes).toBeGreaterThan(0);
+  expect(bench.replica.flush.unflushedBytes).toBeGreaterThan(0);
 });
 
 test('a trim that passes the target ends the wait', () => {

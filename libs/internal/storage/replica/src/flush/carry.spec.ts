@@ -2,7 +2,8 @@ import { PartitionState } from '@ringwatch/partition';
 import { expect, test } from 'vitest';
 import { Carrier, type CarrierOptions } from './carry.ts';
 import { EntryCache } from '../log/entry-cache.ts';
-import { loadReport, ReplicaBench } from '../fake.ts';
+import { loadReport } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
 import type { FlushMark } from '../ports.ts';
 import { RetainedLog } from '../log/retained-log.ts';
 
@@ -35,7 +36,7 @@ test('entries that were trimmed before the target was rewritten are lost', async
 
 /** Creates a carrier over three reports, the first of which is not packed, and records the copy sizes. */
 async function overThreeReports({ refusals = 0, failing = ['raw', 'packed'] } = {}) {
-  const bench = new ReplicaBench();
+  const bench = new PartitionBench();
   for (const host of ['a', 'b', 'c']) await bench.submit(loadReport(host, bench.now));
   await bench.close();
   const state = new PartitionState(bench.replica.state.settings);

@@ -2,31 +2,32 @@
  * Tests the time and log position that a flusher sends to a shared store, which several leaders may write.
  */
 import { afterEach, expect, test } from 'vitest';
-import { loadReport as report, ReplicaBench } from '../fake.ts';
-import type { StorageTarget } from '../legacy/storage-target.ts';
+import { loadReport as report } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
+import type { Target } from '../target.ts';
 
-let bench: ReplicaBench;
+let bench: PartitionBench;
 afterEach(() => bench.close());
 
 test('sends the log position of each write and deletion', async () => {
-  bench = new ReplicaBench();
+  bench = new PartitionBench();
   const told: unknown[] = [];
   const { replica } = bench;
-  const target: StorageTarget = bench.target;
+  const target: Target = bench.target;
   const write = bench.target.write.bind(target);
   target.write = (reports, options) => (told.push(options.logged), write(reports));
   target.forget = async (hostIds, deleted) => void told.push(hostIds, deleted);
   await bench.submit(report('a', bench.now));
-  const deletion = await replica.deleteHost('a');
+  const deletion = await replica.writer.deleteHost('a');
   await bench.clock.advance(10);
   const at = (index: number) => ({ log: 'memory', index });
   expect(told).toEqual([at(deletion - 1), ['a'], at(deletion)]);
 });
 
 test('a wrong leader clock does not expire reports', async () => {
-  bench = new ReplicaBench();
+  bench = new PartitionBench();
   const leftMs: number[] = [];
-  const target: StorageTarget = bench.target;
+  const target: Target = bench.target;
   target.write = async (reports, { retentionMs, nowMs }) =>
     reports.map(({ timestamp }) => (leftMs.push(timestamp * 1_000 + retentionMs('a') - nowMs), 'written'));
   await bench.replica.follow();
@@ -41,14 +42,14 @@ test('a wrong leader clock does not expire reports', async () => {
 });
 
 test('a replayed deletion does not remove later reports', async () => {
-  bench = new ReplicaBench();
+  bench = new PartitionBench();
   const { replica } = bench;
-  const target: StorageTarget = bench.target;
+  const target: Target = bench.target;
   const deletions: unknown[] = [];
   await bench.submit(report('a', bench.now));
   await bench.clock.advance(3_000);
-  const flushed = replica.flushed;
-  const deletion = await replica.deleteHost('a');
+  const flushed = replica.flush.flushed;
+  const deletion = await replica.writer.deleteHost('a');
   await bench.clock.advance(3_000);
   for (let second = 0; second < 300; second++) {
     await bench.submit(report('b', bench.now));
@@ -63,9 +64,9 @@ test('a replayed deletion does not remove later reports', async () => {
 });
 
 test('restarts under a new log name when the log may have lost its tail', async () => {
-  bench = new ReplicaBench();
+  bench = new PartitionBench();
   const logs = new Set<string | undefined>();
-  const target: StorageTarget = bench.target;
+  const target: Target = bench.target;
   const write = bench.target.write.bind(target);
   target.write = (reports, options) => (logs.add(options.logged?.log), write(reports));
   await bench.submit(report('a', bench.now));

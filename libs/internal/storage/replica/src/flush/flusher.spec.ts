@@ -2,46 +2,30 @@ import { FakeClock, MemoryLogger, settle } from '@ringwatch/kernel/fake';
 import { ReportStatus } from '@ringwatch/partition';
 import { afterEach, describe, expect, test } from 'vitest';
 import { EntryCache } from '../log/entry-cache.ts';
-import { loadReport as report, MemoryTarget, ReplicaBench } from '../fake.ts';
+import { loadReport as report } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
+import { FakeTarget, makeLocal } from '../fake-target.ts';
 import type { FlusherOptions } from './flusher-options.ts';
 import { StoreOutages } from './store-outages.ts';
-import type { FlushMark } from '../ports.ts';
-import type { StorageTarget } from '../legacy/storage-target.ts';
-import type { ReplicaOptions } from '../legacy/replica.ts';
+import type { ReplicaOptions } from '../replica-options.ts';
 import { TargetFlusher } from './flusher.ts';
 
-const open: ReplicaBench[] = [];
+const open: PartitionBench[] = [];
 afterEach(async () => {
   for (const bench of open.splice(0)) await bench.close();
 });
 
-function newBench(options?: Partial<ReplicaOptions>): ReplicaBench {
-  const bench = new ReplicaBench(options);
+function newBench(options?: Partial<ReplicaOptions>): PartitionBench {
+  const bench = new PartitionBench(options);
   open.push(bench);
   return bench;
 }
 
-/** Wraps `store` as a local target with the persisted mark `mark`. */
-function ownTarget(store: MemoryTarget, mark?: FlushMark): StorageTarget {
-  return {
-    id: 'own',
-    scope: 'local',
-    retentionMs: store.retentionMs,
-    write: (reports) => store.write(reports),
-    forget: (hostIds) => store.forget(hostIds),
-    identity: () => store.identity(),
-    point: (hostId, timestamp) => store.point(hostId, timestamp),
-    range: (hostId, start, end, limit) => store.range(hostId, start, end, limit),
-    recall: async () => mark,
-    remember: () => undefined,
-  };
-}
-
 describe('flush', () => {
   test('writes the entries that follow a lost log tail', async () => {
-    const store = new MemoryTarget();
+    const store = new FakeTarget();
     const identity = { server: 'first', data: 'first' };
-    const target = ownTarget(store, { identity, flushed: 100, believed: 100 });
+    const target = makeLocal(store, { identity, flushed: 100, believed: 100 });
     const logger = new MemoryLogger();
     const bench = newBench({ target, logger });
     await bench.clock.advance(10);
@@ -52,9 +36,9 @@ describe('flush', () => {
   });
 
   test('retains a log that lost its tail until the store has the later entries', async () => {
-    const store = new MemoryTarget();
+    const store = new FakeTarget();
     const identity = { server: 'first', data: 'first' };
-    const bench = newBench({ target: ownTarget(store, { identity, flushed: 100, believed: 100 }) });
+    const bench = newBench({ target: makeLocal(store, { identity, flushed: 100, believed: 100 }) });
     await bench.clock.advance(10);
     store.isFailing = true;
     for (const hostId of ['a', 'b']) await bench.submit(report(hostId, bench.now));
@@ -133,7 +117,7 @@ describe('flush', () => {
     await bench.submit(report('a', now));
     await bench.clock.advance(10);
     expect(bench.target.written).toHaveLength(250);
-    expect(bench.replica.unflushedBytes).toBe(0);
+    expect(bench.replica.flush.unflushedBytes).toBe(0);
   });
 
   test('logs and counts a late report that conflicts with the store', async () => {
@@ -146,10 +130,10 @@ describe('flush', () => {
     await bench.clock.advance(8_000);
     expect(await bench.submit(report('a', timestamp, 2))).toEqual([ReportStatus.late]);
     await bench.clock.advance(10);
-    expect(bench.replica.refused.count).toBe(1);
+    expect(bench.replica.reader.refused.count).toBe(1);
     const said = logger.lines.find(({ message }) => message === 'the store refused reports');
     expect(said?.fields).toEqual({ count: 1, ofHost: 'a' });
-    expect(bench.replica.refused.of('a')).toMatchObject({
+    expect(bench.replica.reader.refused.of('a')).toMatchObject({
       count: 1,
       last: [{ kept: { timestamp, late: false }, refused: { timestamp, late: true } }],
     });
@@ -161,11 +145,11 @@ describe('flush', () => {
     await bench.clock.advance(10);
     bench.target.isFailing = true;
     await bench.submit(report('a', bench.now));
-    expect(bench.replica.flusher.state).toBe('failing');
+    expect(bench.replica.flush.flusher.state).toBe('failing');
     bench.target.isFailing = false;
     await bench.clock.advance(3_000);
     expect(bench.target.written).toHaveLength(1);
-    expect(bench.replica.flusher.state).toBe('ok');
+    expect(bench.replica.flush.flusher.state).toBe('ok');
   });
 
   test('after an outage of 70 s in which the store lost all, everything is written again', async () => {
@@ -195,7 +179,7 @@ describe('flush', () => {
     bench.target.written.length = 0;
     bench.target.server = 'second';
     await bench.clock.advance(5_000);
-    const { reports, missing } = await bench.replica.query.range('a', now - 10, now + 1, 10);
+    const { reports, missing } = await bench.replica.reader.query.range('a', now - 10, now + 1, 10);
     expect([reports, missing]).toMatchObject([[], [{ what: 'history', to: now }]]);
   });
 
@@ -206,12 +190,12 @@ describe('flush', () => {
     bench.target.written.push(report('a', now, 1));
     await bench.submit(report('a', now, 2), report('b', now));
     await bench.clock.advance(10);
-    expect(bench.replica.refused.count).toBe(1);
+    expect(bench.replica.reader.refused.count).toBe(1);
   });
 
   test('detects a replaced store while idle', async () => {
-    const store = new MemoryTarget();
-    const bench = newBench({ target: ownTarget(store) });
+    const store = new FakeTarget();
+    const bench = newBench({ target: makeLocal(store) });
     await bench.submit(report('a', bench.now));
     await bench.clock.advance(1_000);
     store.written.length = 0;
@@ -309,7 +293,7 @@ describe('flush', () => {
     await before.clock.advance(10_000);
     const { state } = before.replica;
     expect(state.targets.size).toBe(1);
-    const bench = newBench({ state, target: ownTarget(new MemoryTarget()) });
+    const bench = newBench({ state, target: makeLocal(new FakeTarget()) });
     bench.log.entries.push(...before.log.entries);
     await before.close();
     const first = state.appliedIndex + 1;
@@ -325,15 +309,15 @@ describe('flush', () => {
     const old = before.now;
     await before.submit(report('a', old), report('b', old), report('c', old));
     const { identity, flushed } = { identity: await before.target.identity(), flushed: before.reportsIndex };
-    const store = new MemoryTarget();
+    const store = new FakeTarget();
     await store.write([report('a', old), report('b', old), report('c', old)]);
-    for (const hostId of ['a', 'b']) await before.replica.deleteHost(hostId);
+    for (const hostId of ['a', 'b']) await before.replica.writer.deleteHost(hostId);
     await before.clock.advance(130_000);
     await before.submit(report('b', before.now), report('c', before.now));
     await before.clock.advance(10_000);
     const { state } = before.replica;
     expect(state.firstIndex).toBeGreaterThan(flushed + 2);
-    const bench = newBench({ state, target: ownTarget(store, { identity, flushed, believed: flushed }) });
+    const bench = newBench({ state, target: makeLocal(store, { identity, flushed, believed: flushed }) });
     bench.log.entries.push(...before.log.entries);
     await bench.clock.advance(100);
     expect(store.written.filter(({ timestamp }) => timestamp === old)).toMatchObject([{ hostId: 'c' }]);
@@ -348,10 +332,10 @@ describe('flush', () => {
     await before.clock.advance(10_000);
     const { state } = before.replica;
     expect(state.forgottenUntil()).toBe(old);
-    const bench = newBench({ state, target: ownTarget(new MemoryTarget()) });
+    const bench = newBench({ state, target: makeLocal(new FakeTarget()) });
     bench.log.entries.push(...before.log.entries);
     await bench.clock.advance(10);
-    const { missing } = await bench.replica.query.range('a', old, old + 200, 10);
+    const { missing } = await bench.replica.reader.query.range('a', old, old + 200, 10);
     const why = 'the store lost reports that the log no longer retains';
     expect(missing).toEqual([{ what: 'history', to: old, cause: 'lost', why }]);
   });

@@ -1,19 +1,14 @@
 import { sleep } from '@ringwatch/kernel';
 import { controlEntry } from '@ringwatch/partition';
 import { expect, onTestFinished, test } from 'vitest';
-import { loadReport, MemoryTarget, ReplicaBench } from '../fake.ts';
-import type { FlushMark } from '../ports.ts';
+import { loadReport } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
+import { FakeTarget, makeLocal } from '../fake-target.ts';
 
 /** A local store whose log is trimmed regardless of its progress, as on a follower. */
 function follower(settings: object) {
-  let kept: FlushMark | undefined;
-  const target = Object.assign(new MemoryTarget(), settings);
-  Object.assign(target, {
-    scope: 'local',
-    recall: async () => kept,
-    remember: (_: string, mark: FlushMark) => void (kept = mark),
-  });
-  const bench = new ReplicaBench({ target });
+  const target = makeLocal(Object.assign(new FakeTarget(), settings));
+  const bench = new PartitionBench({ target });
   onTestFinished(() => bench.close());
   const indexes: number[] = [];
   /** Appends a report per second, and retains the last 20. */
@@ -37,7 +32,7 @@ test('a store that a trim has passed catches up, although it must queue for each
   await run(10);
   queueMs = 3_000;
   await run(50);
-  expect(bench.replica.flusher.losses).toBe(1);
+  expect(bench.replica.flush.flusher.losses).toBe(1);
   expect(target.written.length).toBeGreaterThan(45);
   queueMs = 0;
   await bench.clock.advance(3_000);
@@ -50,7 +45,7 @@ test('a store that begins at a trimmed log is written at once, and not at the en
   await bench.clock.advance(3_000);
   expect(target.written).toHaveLength(20);
   await run(5);
-  expect(bench.replica.flusher.losses).toBe(1);
+  expect(bench.replica.flush.flusher.losses).toBe(1);
 });
 
 test('a store keeps up although more than one batch arrives between its turns', async () => {
@@ -58,10 +53,10 @@ test('a store keeps up although more than one batch arrives between its turns', 
   const turn = (work: () => Promise<void>) => sleep(bench.clock, queueMs).then(work);
   const { bench, target, run } = follower({ turn });
   await run(30);
-  const bytesPerSecond = bench.replica.retainedBytes / 20;
+  const bytesPerSecond = bench.replica.flush.retainedBytes / 20;
   Object.assign(target, { writeBytes: 4 * bytesPerSecond });
   await run(200);
-  expect(bench.replica.flusher.losses).toBe(0);
+  expect(bench.replica.flush.flusher.losses).toBe(0);
   queueMs = 0;
   await bench.clock.advance(6_000);
 });

@@ -2,22 +2,22 @@ import { Fault } from '@ringwatch/kernel';
 import { MemoryPages, SampleBatch } from '@ringwatch/samples';
 import { DAY_MS, HOUR_MS, hourStartMs, RollupPage } from '@ringwatch/samples/internal';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ReplicaBench } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
+import { toSampleStore } from '../fake-target.ts';
 import { Leadership } from '../leadership.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
 function open(retentionMs = 15 * DAY_MS) {
   const cluster = { isFinalised: true };
-  const bench = new ReplicaBench({ allowsSampleRollups: () => cluster.isFinalised });
+  const bench = new PartitionBench({ allowsSampleRollups: () => cluster.isFinalised });
   onTestFinished(() => bench.close());
   const pages = new MemoryPages(bench.clock);
-  const sampleRollups = pages.openRollups();
+  const sampleRollups = Object.assign(pages.openRollups(), { postponedMs: () => 0 });
   Object.assign(bench.target, {
     sampleRollups,
     retentionMs: () => retentionMs,
-    writeSamples: pages.writeSamples.bind(pages),
-    pages: pages.pages.bind(pages),
+    samples: toSampleStore(pages),
   });
   const hourMs = hourStartMs(bench.clock.nowMs());
   const hostIds = ['a'];
@@ -27,7 +27,7 @@ function open(retentionMs = 15 * DAY_MS) {
       for (const id of hostIds)
         batch.of(id).add(`m{instance="${id}"}`, Math.round(hourMs + hour * HOUR_MS), 1, false);
     await Promise.all([
-      bench.replica.submitSamples({ hosts: batch.hosts, metadata: [] }),
+      bench.replica.writer.submitSamples({ hosts: batch.hosts, metadata: [] }),
       bench.clock.advance(5_000),
     ]);
   };
@@ -89,7 +89,7 @@ test('a short retention builds rollups after each window', async () => {
 test('every host has rollups, and is no longer short-lived once its samples span an hour', async () => {
   const { clock, replica, send, counts } = open();
   const isShortLived = () =>
-    replica.hostRetention.isEmpty(replica.state.hosts.get('a')!, clock.nowMs() + 20 * DAY_MS);
+    replica.reader.hostRetention.isEmpty(replica.state.hosts.get('a')!, clock.nowMs() + 20 * DAY_MS);
   await send(-50.9, -50.1);
   expect([await counts(), isShortLived()]).toEqual([[2], true]);
   await send(-3.5);

@@ -1,20 +1,22 @@
 import { valueAt, type Report } from '@ringwatch/metrics';
 import { ReportStatus, type PartitionSettings, type StorageRoute } from '@ringwatch/partition';
 import { afterEach, expect, test } from 'vitest';
-import { loadReport as report, MemoryTarget, ReplicaBench } from '../fake.ts';
+import { loadReport as report } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
+import { FakeTarget } from '../fake-target.ts';
 
 const LIMITS = { newHostsPerHourMax: 100_000, newSchemasPerHostHourMax: 100 };
 const TO_SECOND: readonly StorageRoute[] = [{ hosts: 'db-*', cluster: 'second' }];
 
 /** A replica with a second storage cluster; nothing is routed there at first. */
-class RoutedBench extends ReplicaBench {
-  readonly second: MemoryTarget;
+class RoutedBench extends PartitionBench {
+  readonly second: FakeTarget;
   readonly #settings: { current: PartitionSettings };
 
   constructor(private readonly historyMs = 3_600_000) {
     const settings = { current: LIMITS as PartitionSettings };
-    const second = new MemoryTarget();
-    const mainPacked = new MemoryTarget();
+    const second = new FakeTarget();
+    const mainPacked = new FakeTarget();
     super({
       settings: () => settings.current,
       otherTarget: (tier) => (tier === 'main/packed' ? mainPacked : second),
@@ -38,7 +40,7 @@ afterEach(async () => {
   await bench.close();
 });
 
-function hostsIn({ written }: MemoryTarget): string[] {
+function hostsIn({ written }: FakeTarget): string[] {
   return written.map(({ hostId }) => hostId);
 }
 
@@ -62,7 +64,7 @@ test('hosts follow a new route from then on, and are read from both targets', as
   expect(hostsIn(bench.target)).toEqual(['db-1', 'web-1', 'web-1']);
   expect(hostsIn(bench.second)).toEqual(['db-1']);
   expect(bench.replica.state.forgottenUntil()).toBe(second);
-  const { reports, missing } = await bench.replica.query.range('db-1', first, second + 1, 10);
+  const { reports, missing } = await bench.replica.reader.query.range('db-1', first, second + 1, 10);
   expect([reports.map(({ timestamp }) => timestamp), missing]).toEqual([[first, second], []]);
   const storage = {
     identity: { server: 'first', data: 'first' },
@@ -89,7 +91,7 @@ test('values are rounded after a route change, in both the log and the store', a
   expect(await bench.submit(report('db-1', first, load), report('web-1', first, load))).toEqual([0, 0]);
   const again = [report('db-1', first, load), report('db-1', first, 0.123)];
   expect(await bench.submit(...again)).toEqual([ReportStatus.duplicate, ReportStatus.duplicate]);
-  const { reports } = await bench.replica.query.range('db-1', first, first + 1, 10);
+  const { reports } = await bench.replica.reader.query.range('db-1', first, first + 1, 10);
   expect(loadsOf(reports)).toEqual([0.123]);
   await bench.clock.advance(3_000);
   expect(loadsOf(bench.target.written)).toEqual([0.123, load]);
@@ -136,14 +138,14 @@ test('an unreachable cluster blocks only its own hosts, and later gets all their
   }
   const { firstIndex } = bench.replica.state;
   expect(firstIndex).toBeGreaterThan(20);
-  expect(bench.replica.failing.map(([cluster]) => cluster)).toEqual(['second']);
+  expect(bench.replica.flush.failing.map(([cluster]) => cluster)).toEqual(['second']);
   // The report is still in the log, although much later entries have been trimmed.
-  const { reports, missing } = await bench.replica.query.range('db-1', begun, begun + 1, 10);
+  const { reports, missing } = await bench.replica.reader.query.range('db-1', begun, begun + 1, 10);
   expect([reports.length, missing]).toEqual([1, []]);
   bench.second.isFailing = false;
   await bench.clock.advance(10_000);
   expect(hostsIn(bench.second)).toEqual(['db-1']);
-  expect(bench.replica.failing).toEqual([]);
+  expect(bench.replica.flush.failing).toEqual([]);
 });
 
 test('excess reports for an unreachable cluster are refused, and the rest are accepted', async () => {
@@ -165,7 +167,7 @@ test('a cluster that was unreachable receives a deletion that it missed', async 
   await bench.submit(report('db-1', bench.now), report('db-2', bench.now));
   await bench.clock.advance(3_000);
   bench.second.isFailing = true;
-  await bench.replica.deleteHost('db-1');
+  await bench.replica.writer.deleteHost('db-1');
   bench.shareBytes = 20_000;
   for (let i = 0; i < 60; i++) {
     await bench.submit(...Array.from({ length: 20 }, (_, at) => report('web-1', bench.now + at / 100)));
@@ -201,7 +203,7 @@ test(
     bench.second.isFailing = true;
     const others = Array.from({ length: 10_001 }, (_, i) => `web-${i}`);
     await bench.submit(...others.map((hostId) => report(hostId, bench.now)));
-    for (const hostId of ['db-1', ...others]) await bench.replica.deleteHost(hostId);
+    for (const hostId of ['db-1', ...others]) await bench.replica.writer.deleteHost(hostId);
     bench.shareBytes = 100_000;
     for (let i = 0; i < 30; i++) {
       await bench.submit(...Array.from({ length: 100 }, (_, n) => report('web-x', bench.now + n / 1_000)));
@@ -225,7 +227,11 @@ test('a permanently lost cluster without routes is abandoned', async () => {
     await bench.clock.advance(30_000);
     await bench.submit(report('db-1', bench.now));
   }
-  const { missing } = await bench.replica.query.range('db-1', before - 600, bench.now, 1_000);
-  expect([bench.replica.state.routes.clusters, bench.replica.failing, missing]).toEqual([['main'], [], []]);
+  const { missing } = await bench.replica.reader.query.range('db-1', before - 600, bench.now, 1_000);
+  expect([bench.replica.state.routes.clusters, bench.replica.flush.failing, missing]).toEqual([
+    ['main'],
+    [],
+    [],
+  ]);
   expect(bench.target.written.some(({ timestamp }) => timestamp === before)).toBe(true);
 });

@@ -44,13 +44,6 @@ interface ReleasedScan extends Omit<Scan, 'cacheOf'> {
   readonly cacheOf?: ((host: HostRecord, history: ReleasedHistory) => Scan['cache']) | undefined;
 }
 
-const parts = new WeakMap<Replica, PartitionReplica>();
-
-/** Lets a test pass the replica of a `ReplicaBench` to product code. */
-export function partsOf(replica: Replica): PartitionReplica {
-  return parts.get(replica) as PartitionReplica;
-}
-
 export class Replica {
   readonly feed: Feed;
   readonly hostRetention: HostRetention;
@@ -74,7 +67,6 @@ export class Replica {
       maskTarget: maskReleasedTarget,
       localWatermarks: adaptTarget(target),
     });
-    parts.set(this, this.#parts);
     const { reader, targets } = this.#parts;
     this.feed = reader.feed;
     this.hostRetention = reader.hostRetention;

@@ -2,17 +2,17 @@ import { encodeBlock } from '@ringwatch/metrics';
 import { controlEntry, PartitionState, reportsEntry, ReportStatus } from '@ringwatch/partition';
 import { expect, test } from 'vitest';
 import { EntryCache } from './entry-cache.ts';
-import { loadReport, MemoryReplicaLog } from '../fake.ts';
+import { loadReport } from '../fake.ts';
+import { MemoryLog } from './memory-log.ts';
 import { RetainedLog } from './retained-log.ts';
-import type { Replica } from '../legacy/replica.ts';
 
 /** A log with the same report in four entries. By default, all but the newest are read back. */
 async function retainedOf(cacheBytes = 1) {
   const state = new PartitionState({ newHostsPerHourMax: 1, newSchemasPerHostHourMax: 1 });
-  const log = new MemoryReplicaLog();
+  const log = new MemoryLog();
   const retained = new RetainedLog(state, log, new EntryCache(cacheBytes));
   const apply = (index: number, data: Buffer) => retained.add(state.apply(index, data), data.length);
-  log.replica = { apply } as unknown as Replica;
+  log.replica = { apply };
   for (let i = 0; i < 4; i++) await log.propose(reportsEntry(encodeBlock([loadReport('a', 1)]), 0));
   const trim = (before: number): Promise<number> => log.propose(controlEntry('trim', { before }, 0));
   return { log, retained, trim };

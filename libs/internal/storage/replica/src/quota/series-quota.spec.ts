@@ -4,15 +4,15 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { Holdings, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { HostSamples } from '@ringwatch/samples';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { PartitionBench } from '../fake-partition.ts';
+import { DISCARDED_SAMPLES, FakeTarget } from '../fake-target.ts';
 import { seedList } from '../../../../../../tools/services/seeds.mjs';
-import { MemoryTarget, ReplicaBench } from '../fake.ts';
 import { estimateHostBytes } from './host-owners.ts';
 import { estimateSeriesBytes, SeriesBudget, type SeriesUsage } from './series-budget.ts';
 import { SeriesOwners } from './series-owners.ts';
 import type { SeriesLimits } from './series-quota.ts';
 
 const SERIES_BYTES = estimateSeriesBytes(1, 8);
-const writeSamples = async () => ({ written: 0, duplicates: 0, conflicts: 0, expired: 0 });
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -28,8 +28,8 @@ function open(budgetSeries: number, limits: Partial<SeriesLimits> = {}, hostCoun
     replicas: () => [bench.replica],
     peers: () => peers,
   });
-  const bench = new ReplicaBench({
-    target: Object.assign(new MemoryTarget(), { writeSamples }),
+  const bench = new PartitionBench({
+    target: Object.assign(new FakeTarget(), { samples: DISCARDED_SAMPLES }),
     seriesBudget: budget,
     seriesLimits: () => ({ seriesPerHostMax: 1e6, seriesPerPartitionMax: 1e6, ...limits }),
   });
@@ -37,7 +37,7 @@ function open(budgetSeries: number, limits: Partial<SeriesLimits> = {}, hostCoun
   const submit = (sender: string, hostId: string, keys: readonly string[], isDerived = false) => {
     const samples = new HostSamples(hostId);
     for (const key of keys) samples.add(key, bench.clock.nowMs(), 1);
-    return bench.replica.submitSamples({ hosts: [samples], metadata: [], sender, isDerived });
+    return bench.replica.writer.submitSamples({ hosts: [samples], metadata: [], sender, isDerived });
   };
   const write = async (...request: Parameters<typeof submit>) => {
     const [outcome] = await Promise.all([submit(...request), bench.clock.advance(600)]);
@@ -107,7 +107,7 @@ describe('the model', () => {
       const action = below(10);
       if (action === 0) await bench.clock.advance(1_000 * below(100));
       if (action === 1)
-        await Promise.allSettled([replica.deleteHost(`h${below(3)}`), bench.clock.advance(10)]);
+        await Promise.allSettled([replica.writer.deleteHost(`h${below(3)}`), bench.clock.advance(10)]);
       if (action === 2) {
         await Promise.all([replica.follow(), bench.clock.advance(100)]);
         replica.lead();

@@ -2,18 +2,19 @@ import { valueAt } from '@ringwatch/metrics';
 import { ReportStatus } from '@ringwatch/partition';
 import { afterEach, describe, expect, test } from 'vitest';
 import { EntryCache } from '../log/entry-cache.ts';
-import { loadReport as report, ReplicaBench } from '../fake.ts';
+import { loadReport as report } from '../fake.ts';
+import { PartitionBench } from '../fake-partition.ts';
 import { LateReports } from '../log/late-reports.ts';
-import type { ReplicaOptions } from '../legacy/replica.ts';
-import { RecentQuery } from '../legacy/queries.ts';
+import type { ReplicaOptions } from '../replica-options.ts';
+import { RecentQuery } from './recent-query.ts';
 
-const open: ReplicaBench[] = [];
+const open: PartitionBench[] = [];
 afterEach(async () => {
   for (const bench of open.splice(0)) await bench.close();
 });
 
-function newBench(options?: Partial<ReplicaOptions>): ReplicaBench {
-  const bench = new ReplicaBench(options);
+function newBench(options?: Partial<ReplicaOptions>): PartitionBench {
+  const bench = new PartitionBench(options);
   open.push(bench);
   return bench;
 }
@@ -24,7 +25,7 @@ describe('queries', () => {
     bench.target.isFailing = true;
     const now = bench.now;
     await bench.submit(report('a', now, 7));
-    const { reports } = await bench.replica.query.point('a', now);
+    const { reports } = await bench.replica.reader.query.point('a', now);
     expect(reports.map((found) => valueAt(found, 0))).toEqual([7]);
   });
 
@@ -32,8 +33,8 @@ describe('queries', () => {
     const bench = newBench();
     const now = bench.now;
     await bench.submit(report('a', now + 2 ** -22));
-    expect((await bench.replica.query.point('a', now)).reports).toEqual([]);
-    expect((await bench.replica.query.point('a', now + 2 ** -22)).reports).toHaveLength(1);
+    expect((await bench.replica.reader.query.point('a', now)).reports).toEqual([]);
+    expect((await bench.replica.reader.query.point('a', now + 2 ** -22)).reports).toHaveLength(1);
   });
 
   test('merge log and history by timestamp, the log winning, in pages', async () => {
@@ -41,10 +42,10 @@ describe('queries', () => {
     const now = bench.now;
     bench.target.written.push(report('a', now - 2, 1), report('a', now - 1, 1));
     await bench.submit(report('a', now - 1, 1), report('a', now, 3));
-    const first = await bench.replica.query.range('a', now - 10, now + 1, 2);
+    const first = await bench.replica.reader.query.range('a', now - 10, now + 1, 2);
     expect(first.reports.map(({ timestamp }) => timestamp)).toEqual([now - 2, now - 1]);
     expect(first.nextStart).toBe(now);
-    const second = await bench.replica.query.range('a', now, now + 1, 2);
+    const second = await bench.replica.reader.query.range('a', now, now + 1, 2);
     expect(second).toMatchObject({ nextStart: undefined, missing: [] });
   });
 
@@ -52,7 +53,7 @@ describe('queries', () => {
     const bench = newBench();
     const now = bench.now;
     bench.target.written.push(...[3, 2, 1].map((ago) => report('a', now - ago)));
-    const first = await bench.replica.query.range('a', now - 10, now, 2);
+    const first = await bench.replica.reader.query.range('a', now - 10, now, 2);
     expect([first.reports.length, first.nextStart]).toEqual([2, now - 1]);
   });
 
@@ -61,7 +62,7 @@ describe('queries', () => {
     const now = bench.now;
     await bench.submit(report('a', now));
     bench.target.isFailing = true;
-    const answer = await bench.replica.query.range('a', now, now + 1, 10);
+    const answer = await bench.replica.reader.query.range('a', now, now + 1, 10);
     expect([answer.reports.length, answer.missing]).toEqual([1, []]);
   });
 
@@ -71,7 +72,7 @@ describe('queries', () => {
     await bench.submit(report('a', old, 7));
     await bench.clock.advance(130_000);
     expect(bench.replica.state.forgottenUntil()).toBe(old);
-    const { reports } = await bench.replica.query.range('a', old, old + 1, 10);
+    const { reports } = await bench.replica.reader.query.range('a', old, old + 1, 10);
     expect(reports.map((found) => valueAt(found, 0))).toEqual([7]);
   });
 
@@ -80,7 +81,7 @@ describe('queries', () => {
     const now = bench.now;
     await bench.submit(report('a', now));
     bench.target.isFailing = true;
-    const answer = await bench.replica.query.range('a', now - 10, now + 1, 10);
+    const answer = await bench.replica.reader.query.range('a', now - 10, now + 1, 10);
     expect(answer.reports).toHaveLength(1);
     const why = 'the store does not answer';
     expect(answer.missing).toEqual([
@@ -94,7 +95,7 @@ describe('queries', () => {
     await bench.submit(report('a', now));
     await bench.clock.advance(10);
     Object.assign(bench.target, { [part]: 'second' });
-    const { missing } = await bench.replica.query.range('a', now - 10, now + 1, 10);
+    const { missing } = await bench.replica.reader.query.range('a', now - 10, now + 1, 10);
     expect(missing).toMatchObject([{ why: 'the store was replaced, and is written again' }]);
   });
 
@@ -109,7 +110,7 @@ describe('queries', () => {
       await bench.clock.advance(5_000);
       return { reports: [report('a', now - 10)], unreadable: [] };
     };
-    const { missing } = await bench.replica.query.range('a', now - 10, now + 1, 10);
+    const { missing } = await bench.replica.reader.query.range('a', now - 10, now + 1, 10);
     expect(missing).toMatchObject([{ why: 'the store was replaced, and is written again' }]);
   });
 
@@ -140,7 +141,7 @@ describe('queries', () => {
     await bench.submit(report('a', now));
     const unreadable = Array.from({ length: 7 }, (_, i) => `report ${i}`);
     bench.target.range = async () => ({ reports: [report('a', now - 10)], unreadable });
-    const answer = await bench.replica.query.range('a', now - 10, now + 1, 10);
+    const answer = await bench.replica.reader.query.range('a', now - 10, now + 1, 10);
     expect(answer.reports).toHaveLength(2);
     expect(answer.missing.map(({ why }) => why)).toEqual([...unreadable.slice(0, 5), 'and 2 more reports']);
   });
@@ -150,7 +151,7 @@ describe('queries', () => {
     const now = bench.now;
     await bench.submit(report('a', now, 1));
     await bench.submit(report('a', now + 1, 2));
-    const { reports } = await bench.replica.query.range('a', now, now + 2, 10);
+    const { reports } = await bench.replica.reader.query.range('a', now, now + 2, 10);
     expect(reports.map((found) => valueAt(found, 0))).toEqual([1, 2]);
   });
 
@@ -163,7 +164,7 @@ describe('queries', () => {
     await bench.clock.advance(70_000);
     bench.target.isFailing = true;
     expect(await bench.submit(report('a', old - 5, 5))).toEqual([ReportStatus.late]);
-    const { reports } = await bench.replica.query.range('a', old - 10, old - 1, 10);
+    const { reports } = await bench.replica.reader.query.range('a', old - 10, old - 1, 10);
     expect(reports.map((found) => valueAt(found, 0))).toEqual([5]);
   });
 
@@ -181,7 +182,7 @@ describe('queries', () => {
       reads++;
       return read(from, 1);
     };
-    const { reports } = await bench.replica.query.range('a', old - 50, old, 3);
+    const { reports } = await bench.replica.reader.query.range('a', old - 50, old, 3);
     expect(reports.map(({ timestamp }) => timestamp - old)).toEqual([-50, -49, -48]);
     expect(reads).toBeLessThan(10);
   });
@@ -195,7 +196,7 @@ describe('queries', () => {
     await bench.clock.advance(70_000);
     expect(await bench.submit(report('a', old, 2))).toEqual([ReportStatus.late]);
     const ask = async (): Promise<readonly [number | undefined, boolean]> => {
-      const { reports, missing } = await bench.replica.query.point('a', old);
+      const { reports, missing } = await bench.replica.reader.query.point('a', old);
       return [reports[0] && valueAt(reports[0], 0), missing.length > 0];
     };
     bench.target.isFailing = true;

@@ -62,7 +62,7 @@ const BUGS: Record<string, (model: CacheModel) => void> = {
   },
   'chunks outlive their revision': (model) => {
     for (const { replica } of model.bench.benches)
-      vi.spyOn(replica.revisions, 'revisionOf').mockReturnValue(0);
+      vi.spyOn(replica.reader.revisions, 'revisionOf').mockReturnValue(0);
     changeRevisions(model, () => ({ gaps: [{ what: 'recent', why: 'only the chunk cache is tested' }] }));
   },
 };

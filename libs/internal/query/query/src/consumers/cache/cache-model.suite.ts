@@ -108,7 +108,7 @@ export class CacheModel {
       },
       delete: async () => {
         const { replica } = bench.benchOf(hostId);
-        if (replica.state.hosts.get(hostId) !== undefined) await replica.deleteHost(hostId);
+        if (replica.state.hosts.get(hostId) !== undefined) await replica.writer.deleteHost(hostId);
       },
       expire: async () => (bench.retentionSeconds = Math.max(7_200, bench.retentionSeconds - 1_500)),
       replaceStore: () => this.#replaceStore(partition),
@@ -142,10 +142,10 @@ export class CacheModel {
       const replica = this.bench.benches[partition]?.replica;
       for (const host of replica?.state.hosts.values() ?? []) {
         const own = reports.filter(({ hostId }) => hostId === host.hostId && this.#below(8) > 0);
-        await replica?.fill(host, own);
+        await replica?.backfill.fill(host, own);
       }
-      const lostUntil = replica?.flusher.mark?.lostUntil;
-      if (lostUntil !== undefined) await replica?.filled(lostUntil);
+      const lostUntil = replica?.flush.flusher.mark?.lostUntil;
+      if (lostUntil !== undefined) await replica?.backfill.filled(lostUntil);
     }
     this.#lost.clear();
     return 'copyHistory';

@@ -2,7 +2,6 @@
 import { randomUUID } from 'node:crypto';
 import { DeleteSeriesRequest, type QueryRequest } from '@ringwatch/contracts';
 import { refillReports } from '@ringwatch/replica/internal';
-import { partsOf } from '@ringwatch/replica/internal/fake';
 import { describe, expect, test, vi } from 'vitest';
 import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { ask, reportOf } from '../../query-bench.suite.ts';
@@ -80,7 +79,7 @@ async function open({ url, isSealed, opensBlocks }: (typeof TIERS)[number], isOr
     const { partitions, summary, ...range } = await plan({ selectors, startMs: at(start), endMs: at(end) });
     const common = { id: randomUUID(), by: '', description: '', ...range };
     const logged = Array.from(partitions, async ([partition, series]) =>
-      bench.benches[partition]?.replica.deleteSeries({ ...common, series }),
+      bench.benches[partition]?.replica.writer.deleteSeries({ ...common, series }),
     );
     await bench.advance(0.002);
     await Promise.all(logged);
@@ -96,14 +95,11 @@ async function open({ url, isSealed, opensBlocks }: (typeof TIERS)[number], isOr
     await bench.settle();
     if (isSealed) await bench.seal();
   };
-  const isDeleting = () => bench.benches.some(({ replica }) => replica.isDeletingSeries);
+  const isDeleting = () => bench.benches.some(({ replica }) => replica.flush.isDeletingSeries);
   const refill = () => {
     const { replica, log } = bench.benchOf('r');
     const backup = times.map((time) => reportOf('r', origin + time, { load: time, free: -1 }));
-    return refillReports(
-      { replica: partsOf(replica).reader, log, keptMs: bench.retentionSeconds * 1_000 },
-      backup,
-    );
+    return refillReports({ replica: replica.reader, log, keptMs: bench.retentionSeconds * 1_000 }, backup);
   };
   return {
     refill,
@@ -179,7 +175,7 @@ describe.each(IS_FULL ? TIERS : TIERS.slice(-1))('with $name', (tier) => {
   test("a backup's rollups return a deleted series to the hours that exist only as rollups", async () => {
     const { bench, readAll, deleteSeries, expire, refill } = await open(tier);
     await expire();
-    const { rollups } = bench.benchOf('r').replica;
+    const { rollups } = bench.benchOf('r').replica.reader;
     const { records } = await rollups.read('r', 0);
     const expected = await readAll();
     await deleteSeries(['load{instance="r"}'], [HOUR, 3 * HOUR - 1]);

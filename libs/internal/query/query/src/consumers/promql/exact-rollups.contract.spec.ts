@@ -161,7 +161,7 @@ const BUGS: Record<string, (bench: RollupBench) => unknown> = {
         ),
       ),
   'ignored samples in the log': ({ benches }) =>
-    benches.map(({ replica }) => vi.spyOn(replica.revisions, 'lastIndexOf').mockReturnValue(0)),
+    benches.map(({ replica }) => vi.spyOn(replica.reader.revisions, 'lastIndexOf').mockReturnValue(0)),
   'a rounded sum of resets': () => vi.spyOn(RollupPage.prototype, 'hasManyFalls').mockReturnValue(false),
   'a lost reset': () => {
     const addRollup = Reflect.get(RangeTotals.prototype, 'addRollup');

@@ -185,7 +185,7 @@ describe.each(IS_FULL ? listStores() : listStores().slice(-1))('with $name', ({ 
       infos: [],
       gaps: [],
     });
-    await bench.benchOf('a').replica.deleteHost('a');
+    await bench.benchOf('a').replica.writer.deleteHost('a');
     await submitSamples(bench, [[{ __name__: 'queue', instance: 'a', pod: 'next' }, at(11), 1]]);
     expect(await list('pod', 'queue')).toEqual(['next']);
     await bench.settle();

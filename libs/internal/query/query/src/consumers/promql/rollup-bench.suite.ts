@@ -4,19 +4,19 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { blockViewOf } from '@ringwatch/history-blocks';
 import { Semaphore } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, RedisHistory } from '@ringwatch/metrics-store';
 import { deleteEmbeddedSeries } from '@ringwatch/metrics-store/internal';
+import { MAIN_CLUSTER } from '@ringwatch/partition';
 import { formatLabels, type Series } from '@ringwatch/promql';
-import type { StorageTarget } from '@ringwatch/replica';
+import type { Target } from '@ringwatch/replica/internal';
 import { buildTarget, SealedStore } from '@ringwatch/sealing';
 import { onTestFinished } from 'vitest';
 import { testServer } from '../../../../../../../tools/services/index.mjs';
 import type { PartitionReader } from '../../port/partition-reader.ts';
 import type { StepRange } from '../cache/range-plan.ts';
-import { TypedBench } from '../typed/typed-bench.suite.ts';
+import { toSummaryStore, TypedBench } from '../typed/typed-bench.suite.ts';
 import { evaluateStored, LOOKBACK_MS } from './evaluate-stored.ts';
 
 /** The replicas are idle when no write has been in flight for this many of their maintenance ticks. */
@@ -60,10 +60,7 @@ export class RollupBench extends TypedBench {
     bench.hasSampleRollups = true;
     bench.history = store;
     for (const [partition, { replica }] of bench.benches.entries())
-      Object.assign(
-        replica.targets.soleHistoryOf('')?.target as StorageTarget,
-        bench.#methodsOf(store, partition),
-      );
+      Object.assign(replica.targets.targetOf(MAIN_CLUSTER), bench.#methodsOf(store, partition));
     return bench;
   }
 
@@ -87,7 +84,7 @@ export class RollupBench extends TypedBench {
     const peer = this.thread({}, this.local, { holdBlocks: () => sealed.history.hold() });
     this.runSealed = (query, signal) => peer.run('sealed', query, signal);
     for (const [partition, { replica }] of this.benches.entries()) {
-      const own = replica.targets.soleHistoryOf('')?.target as StorageTarget;
+      const own = replica.targets.targetOf(MAIN_CLUSTER);
       const target = buildTarget(
         sealed.targetParts(new Semaphore(1), {
           partition,
@@ -99,27 +96,29 @@ export class RollupBench extends TypedBench {
       );
       const { summaries, sampleRollups, packed, samples } = target;
       Object.assign(own, {
-        chunks: packed.chunks,
-        pages: samples.pages,
-        viewBlocks: () => blockViewOf(target),
+        packed,
+        viewBlocks: target.viewBlocks,
         summaries: {
           ...summaries,
           make: this.#tracked(summaries.make),
           makeHour: this.#tracked(summaries.makeHour),
         },
         sampleRollups,
-        write: this.#tracked<Parameters<StorageTarget['write']>, unknown>((reports, { retentionMs }) =>
+        write: this.#tracked((reports, { retentionMs }) =>
           target.write(reports, { retentionMs, nowMs: this.now * 1_000 }),
         ),
-        writeSamples: this.#tracked<Parameters<NonNullable<StorageTarget['writeSamples']>>, unknown>(
-          (hosts, { retentionMs }) => samples.write(hosts, { retentionMs, nowMs: this.now * 1_000 }),
-        ),
+        samples: {
+          write: this.#tracked((hosts, { retentionMs }) =>
+            samples.write(hosts, { retentionMs, nowMs: this.now * 1_000 }),
+          ),
+          pages: samples.pages,
+        },
         forget: this.#tracked(target.forget),
         deleteSeries: this.#gated(async (tombstones, { retentionMs }) =>
           target.deleteSeries(tombstones, { retentionMs, nowMs: this.now * 1_000 }),
         ),
         range: this.#tracked(target.range),
-      });
+      } satisfies Partial<Target>);
     }
     return sealed;
   }
@@ -157,7 +156,7 @@ export class RollupBench extends TypedBench {
     };
   }
 
-  #methodsOf(store: EmbeddedStore | RedisHistory, partition: number): Partial<StorageTarget> {
+  #methodsOf(store: EmbeddedStore | RedisHistory, partition: number): Partial<Target> {
     const summaries = store.summariesOf(partition, 'log');
     const { sampleRollups } = store instanceof EmbeddedStore ? store.parts.tables : store;
     sampleRollups.build = this.#tracked(sampleRollups.build.bind(sampleRollups));
@@ -167,16 +166,19 @@ export class RollupBench extends TypedBench {
     summaries.missingHours = this.#tracked(summaries.missingHours.bind(summaries));
     const writeSamples = this.#tracked(store.writeSamples.bind(store));
     return {
-      summaries,
-      sampleRollups,
+      summaries: toSummaryStore(summaries),
+      sampleRollups: Object.assign(sampleRollups, { postponedMs: () => 0 }),
       write: this.#tracked(async (reports, { retentionMs }) => {
         const outcomes = await store.write(reports, { retentionMs });
         await summaries.changed(reports);
         return outcomes;
       }),
-      writeSamples: async (hosts, { retentionMs }) => {
-        await this.flushGate;
-        return writeSamples(hosts, { retentionMs });
+      samples: {
+        write: async (hosts, { retentionMs }) => {
+          await this.flushGate;
+          return writeSamples(hosts, { retentionMs });
+        },
+        pages: store.pages.bind(store),
       },
       forget: this.#tracked((hostIds) => store.forget(hostIds)),
       deleteSeries: this.#gated((tombstones, { retentionMs }) => {
@@ -187,12 +189,11 @@ export class RollupBench extends TypedBench {
           : store.deleteSeries(step);
       }),
       range: this.#tracked(store.range.bind(store)),
-      chunks: store.chunks.bind(store),
-      pages: store.pages.bind(store),
+      packed: { chunks: store.chunks.bind(store) },
     };
   }
 
-  #gated(step: NonNullable<StorageTarget['deleteSeries']>): typeof step {
+  #gated(step: Target['deleteSeries']): typeof step {
     return async (...request) => {
       await this.deletionGate;
       await this.#tracked(step)(...request);

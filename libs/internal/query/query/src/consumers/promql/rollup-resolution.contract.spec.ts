@@ -151,7 +151,7 @@ describe.each(IS_FULL ? LAYOUTS : LAYOUTS.slice(-1))('with $name', (layout) => {
     const day = await RollupDay.open(dayMs, [], undefined);
     const pages = await day.encode(new Map([['level{instance="a"}', rollups]]), (_, added) => added);
     await submitSamples(bench, [samples[0]!, samples.at(-1)!]);
-    await bench.benchOf('a').replica.rollups.merge('a', pages.map(recordOfPage));
+    await bench.benchOf('a').replica.reader.rollups.merge('a', pages.map(recordOfPage));
     await settle();
 
     bench.retentionSeconds = 200 * HOUR;

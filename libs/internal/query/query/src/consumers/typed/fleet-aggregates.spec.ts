@@ -159,7 +159,7 @@ test('the summaries of a deleted host do not count for its successor', async () 
   const bench = new TypedBench();
   const origin = bench.hourAgo(3);
   await bench.store(HOSTS.flatMap((host) => minutely(host, origin, 1, () => ({ load: 1 }))));
-  await bench.benchOf('db-1').replica.deleteHost('db-1');
+  await bench.benchOf('db-1').replica.writer.deleteHost('db-1');
   await bench.submit(reportOf('db-1', bench.now, { load: 1 }));
   expect((await bench.aggregate(origin, 0, HOUR, {})).steps).toMatchObject([{ series: 3 }]);
 });

@@ -12,7 +12,7 @@ async function write(bench: TypedBench, hostIds: readonly string[], isDerived = 
     samples.add(`load{host="${hostId}"}`, Math.floor(bench.now * 1_000), 1);
     const written = bench
       .benchOf(hostId)
-      .replica.submitSamples({ hosts: [samples], metadata: [], isDerived });
+      .replica.writer.submitSamples({ hosts: [samples], metadata: [], isDerived });
     await bench.advance(0.002);
     expect(await written).toMatchObject({ accepted: 1 });
   }

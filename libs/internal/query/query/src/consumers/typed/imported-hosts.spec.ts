@@ -76,7 +76,7 @@ test.each([
   const { bench, top } = await start({ __name__: name, instance: 'switch' });
   const stored = bench
     .benchOf(name)
-    .replica.submitSamples({ hosts: [], metadata: [{ name, type, help: '', unit: '' }] });
+    .replica.writer.submitSamples({ hosts: [], metadata: [{ name, type, help: '', unit: '' }] });
   await bench.advance(0.002);
   await stored;
   expect((await top({ metric: name })).function).toBe(expected);

@@ -2,8 +2,9 @@
 import type { AggregateHostsRequest, GetMetricsRequest } from '@ringwatch/contracts';
 import { answeredReports, toPlain, type Report, type Schema } from '@ringwatch/metrics';
 import { Summaries, type SummaryPlace, type SummaryValues } from '@ringwatch/metrics-store';
-import type { StorageTarget } from '@ringwatch/replica';
+import { MAIN_CLUSTER } from '@ringwatch/partition';
 import type { MemoryTarget } from '@ringwatch/replica/fake';
+import type { SummaryStore, Target } from '@ringwatch/replica/internal';
 import type { PartitionReader } from '../../port/partition-reader.ts';
 import { PARTITIONS, QueryBench, reportOf, type StoreKind } from '../../query-bench.suite.ts';
 import { DEFAULT_QUERY_LIMITS, type QueryLimits } from '../../runtime/query-limits.ts';
@@ -23,16 +24,16 @@ export class TypedBench extends QueryBench {
     super(kind);
     if (!hasSummaries) return;
     for (const [partition, { replica, clock }] of this.benches.entries()) {
-      const target = replica.targets.soleHistoryOf('')?.target as StorageTarget;
+      const target = replica.targets.targetOf(MAIN_CLUSTER);
       const store = this.stores[partition] as MemoryTarget;
       const values = this.#memoryValues();
       const summaries = new Summaries({ partition, log: 'log', values, store, windowSeconds: 600, clock });
-      const write: StorageTarget['write'] = async (reports) => {
+      const write: Target['write'] = async (reports) => {
         const outcomes = await store.write(reports);
         await summaries.changed(reports);
         return outcomes;
       };
-      Object.assign(target, { summaries, write });
+      Object.assign(target, { summaries: toSummaryStore(summaries), write });
     }
   }
 
@@ -121,6 +122,10 @@ export class TypedBench extends QueryBench {
       },
     };
   }
+}
+
+export function toSummaryStore(summaries: Summaries): SummaryStore {
+  return Object.assign(summaries, { invalidate: summaries.changedAt.bind(summaries) });
 }
 
 /** One report for each of `count` minutes from `origin` for which `metricsOf` returns metrics. */

@@ -1,6 +1,5 @@
 import { Fault } from '@ringwatch/kernel';
 import type { History } from '@ringwatch/replica/internal';
-import { partsOf } from '@ringwatch/replica/internal/fake';
 import { expect, test, vi } from 'vitest';
 import { QueryBench, reportOf } from '../../query-bench.suite.ts';
 import { ENTRY_AGE_MS_MAX } from '../../runtime/cache-usage.ts';
@@ -54,7 +53,7 @@ test('the bytes of a server that briefly replaced the store are never used', asy
 
 test('a host is cached beside a raw tier, but not while it has two packed histories', async () => {
   const { bench, scan } = await setUp();
-  const { targets } = partsOf(bench.benchOf('a').replica);
+  const { targets } = bench.benchOf('a').replica;
   const [packed] = targets.historiesOf('a') as [History];
   const raw = { ...packed.target, packed: undefined };
   const histories = vi.spyOn(targets, 'historiesOf').mockReturnValue([{ ...packed, target: raw }, packed]);

@@ -1,5 +1,4 @@
 import type { History } from '@ringwatch/replica/internal';
-import { partsOf } from '@ringwatch/replica/internal/fake';
 import { expect, test, vi } from 'vitest';
 import { DAY, minutely, TypedBench } from '../../consumers/typed/typed-bench.suite.ts';
 import { ask, reportOf } from '../../query-bench.suite.ts';
@@ -12,7 +11,7 @@ test('a listing has the expired series of a host whose route has changed', async
   await bench.store([reportOf('a', bench.now, { current: 1 })]);
   bench.expire(origin + DAY);
   bench.retentionSeconds = 15 * DAY;
-  const { targets } = partsOf(bench.benchOf('a').replica);
+  const { targets } = bench.benchOf('a').replica;
   const [former] = targets.historiesOf('a') as [History];
   const current = { ...former, target: { ...former.target, summaries: undefined } };
   vi.spyOn(targets, 'historiesOf').mockReturnValue([former, current]);

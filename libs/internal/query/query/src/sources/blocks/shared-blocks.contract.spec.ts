@@ -10,8 +10,8 @@ import { Block, encodeBlock } from '@ringwatch/metrics';
 import { StorageClusters } from '@ringwatch/metrics-store/internal';
 import { controlEntry, PartitionState } from '@ringwatch/partition';
 import { EntryCache } from '@ringwatch/replica';
-import { MemoryReplicaLog } from '@ringwatch/replica/fake';
 import { PartitionReplica, type Target } from '@ringwatch/replica/internal';
+import { MemoryLog } from '@ringwatch/replica/internal/fake';
 import { SampleBatch } from '@ringwatch/samples';
 import { buildTarget, openSharedHistory, redisTargetParts } from '@ringwatch/sealing';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -70,7 +70,7 @@ async function openReplica(storage: Awaited<ReturnType<typeof openStorage>>, par
     gatherMs: 0,
     turn: (work) => vi.waitUntil(() => !stalled.has(tier.replace('/packed', '')), POLLING).then(work),
   });
-  const log = Object.assign(new MemoryReplicaLog(), { logId: clusterId } as object);
+  const log = Object.assign(new MemoryLog(), { logId: clusterId } as object);
   const replica = new PartitionReplica({
     clock: systemClock,
     random: systemRandom,
@@ -83,7 +83,7 @@ async function openReplica(storage: Awaited<ReturnType<typeof openStorage>>, par
     defer: (run) => void setImmediate(run),
     settings: () => SETTINGS,
   });
-  Object.assign(log, { replica });
+  log.replica = replica;
   // All reports are late, which a leader would take for a clock that is ahead.
   Object.defineProperty(replica, 'certainMs', { get: () => Date.now() });
   shared.attach(partition, replica);

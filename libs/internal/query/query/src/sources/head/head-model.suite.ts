@@ -100,7 +100,7 @@ export class HeadModel {
       },
       delete: async () => {
         const { replica } = bench.benchOf(hostId);
-        if (replica.state.hosts.get(hostId) !== undefined) await replica.deleteHost(hostId);
+        if (replica.state.hosts.get(hostId) !== undefined) await replica.writer.deleteHost(hostId);
         await bench.advance(3);
       },
       disrupt: () => this.#disrupt(),

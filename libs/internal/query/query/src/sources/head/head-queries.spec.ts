@@ -1,6 +1,5 @@
 import { AggregateHostsRequest, type QueryRequest } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
-import { partsOf } from '@ringwatch/replica/internal/fake';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import type { ScanRequest } from '../../port/scan-batch.ts';
@@ -178,7 +177,7 @@ test('the series of deleted hosts leave the index', async () => {
   await write(pods(1_000));
   await warmUp();
   expect(thread.servers[0]?.head?.usage.series).toBe(1_000);
-  await bench.benchOf('x').replica.deleteHost('x');
+  await bench.benchOf('x').replica.writer.deleteHost('x');
   await bench.advance(70);
   expect(await values('m')).toEqual([]);
   expect(thread.servers[0]?.head?.usage.series).toBe(0);
@@ -357,7 +356,7 @@ test('a memory limit of 0 turns the head and its feed off', async () => {
 test('a head survives the first identity of its store, and is replaced with the store', async () => {
   const { bench, thread, warmUp } = open('shared');
   const unknown = bench.benches.map(({ replica }) =>
-    vi.spyOn(partsOf(replica).targets, 'markOf').mockReturnValue(undefined),
+    vi.spyOn(replica.targets, 'markOf').mockReturnValue(undefined),
   );
   thread.prepare();
   for (const spy of unknown) spy.mockRestore();

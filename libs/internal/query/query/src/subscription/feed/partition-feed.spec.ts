@@ -4,8 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { SampleFilter, type Cursor, type SubscribeEvent } from '@ringwatch/contracts';
 import { settle } from '@ringwatch/kernel/fake';
 import { decodeBlock, LIMITS_CEILING, SchemaTable } from '@ringwatch/metrics';
-import { loadReport, MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
-import { HostSamples, type SampleCounts } from '@ringwatch/samples';
+import { loadReport } from '@ringwatch/replica/fake';
+import { DISCARDED_SAMPLES, FakeTarget, PartitionBench } from '@ringwatch/replica/internal/fake';
+import { HostSamples } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../../../tools/services/seeds.mjs';
 import { BROKERS, FaultyCluster } from '../../port/routing/faulty-cluster.suite.ts';
@@ -17,10 +18,8 @@ const SEEDS = caseCount(20);
 const TIMEOUT = { timeout: 120_000 };
 const SAMPLES = { ...SampleFilter.decode(new Uint8Array()), scope: ['*'], metricNames: ['wanted'] };
 
-class SampleTarget extends MemoryTarget {
-  async writeSamples(): Promise<SampleCounts> {
-    return { written: 0, duplicates: 0, conflicts: 0, expired: 0 };
-  }
+class SampleTarget extends FakeTarget {
+  override samples = DISCARDED_SAMPLES;
 }
 
 class Subscriber extends EventEmitter {
@@ -58,17 +57,17 @@ function subscribeTo(cluster: FaultyCluster, scenario: Scenario = {}) {
   const { tamper = (cursor) => cursor, blocks = true, samples, older = [] } = scenario;
   const { cutOff } = cluster;
   /** The replica of a broker that is cut off stays at the start of the log. */
-  const stale = new ReplicaBench({ clock: cluster.clock, defer: queueMicrotask });
+  const stale = new PartitionBench({ clock: cluster.clock, defer: queueMicrotask });
   const benches = Array.from(
     { length: PARTITIONS },
-    () => new ReplicaBench({ clock: cluster.clock, defer: queueMicrotask, target: new SampleTarget() }),
+    () => new PartitionBench({ clock: cluster.clock, defer: queueMicrotask, target: new SampleTarget() }),
   );
   const brokerOf = (id: string) => ({
     partitionCount: PARTITIONS,
     clock: cluster.clock,
     feedOf: (at: number) =>
       cluster.tenures[at]?.has(id) === true
-        ? (cutOff.has(id) ? stale : benches[at])?.replica.feed
+        ? (cutOff.has(id) ? stale : benches[at])?.replica.reader.feed
         : undefined,
     isLeaderless: () => cutOff.has(id),
   });
@@ -95,11 +94,11 @@ function subscribeTo(cluster: FaultyCluster, scenario: Scenario = {}) {
   const send = async (partition: number): Promise<void> => {
     const hostId = `host-${partition}-${sent[partition]?.length}`;
     sent[partition]?.push(hostId);
-    const bench = benches[partition] as ReplicaBench;
+    const bench = benches[partition] as PartitionBench;
     await cluster.finish(bench.send(loadReport(hostId, bench.now)));
     const host = new HostSamples(hostId);
     for (const key of ['wanted', 'other']) host.add(key, cluster.clock.nowMs(), 1);
-    await cluster.finish(bench.replica.submitSamples({ hosts: [host], metadata: [] }));
+    await cluster.finish(bench.replica.writer.submitSamples({ hosts: [host], metadata: [] }));
   };
   const close = async (): Promise<void> => {
     subscriber.emit('cancelled');
@@ -209,7 +208,7 @@ test.for([undefined, SAMPLES])(
     for (const set of [cluster.cutOff, subscriber.unreachable, subscriber.reached]) set.clear();
     await cluster.clock.advance(2_000);
     expect(subscriber.reached.size).toBe(PARTITIONS);
-    benches[1]?.replica.feed.end();
+    benches[1]?.replica.reader.feed.end();
     await cluster.clock.advance(1_000);
     await close();
     expect([...subscriber.unreachable]).toEqual([1]);

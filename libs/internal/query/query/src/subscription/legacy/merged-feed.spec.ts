@@ -1,18 +1,18 @@
 import { FakeClock, settle } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf } from '@ringwatch/metrics';
 import { reportsOf, type FeedEvent } from '@ringwatch/replica';
-import { ReplicaBench } from '@ringwatch/replica/fake';
+import { PartitionBench } from '@ringwatch/replica/internal/fake';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { soleSource } from '../feed-source.suite.ts';
 import { readMergedFeed } from './merged-feed.ts';
 import type { FeedSource } from '../feed/partition-feed.ts';
 
-let benches: [ReplicaBench, ReplicaBench, ReplicaBench];
+let benches: [PartitionBench, PartitionBench, PartitionBench];
 let stop: AbortController;
 let source: FeedSource;
 let feed: ReturnType<typeof readMergedFeed>;
 
-function submit(bench: ReplicaBench, hostId: string): Promise<number[]> {
+function submit(bench: PartitionBench, hostId: string): Promise<number[]> {
   const report = { hostId, timestamp: bench.now, intervalMs: 0, labels: undefined, late: false };
   return bench.submit({ ...report, schema: schemaOf(['load1']), values: packValues([1]) });
 }
@@ -27,7 +27,7 @@ async function readSnapshot(): Promise<string[]> {
 }
 
 beforeEach(async () => {
-  benches = [new ReplicaBench(), new ReplicaBench(), new ReplicaBench()];
+  benches = [new PartitionBench(), new PartitionBench(), new PartitionBench()];
   stop = new AbortController();
   source = soleSource(() => benches.map(({ replica }) => replica));
   feed = readMergedFeed(source, stop.signal);
@@ -60,7 +60,7 @@ test('one snapshot covers all partitions, and entries follow in turn with a risi
 test('the replica of an installed snapshot continues the feed', async () => {
   await readSnapshot();
   const replaced = benches[1];
-  benches[1] = new ReplicaBench();
+  benches[1] = new PartitionBench();
   for (const hostId of ['b', 'b2']) await submit(benches[1], hostId);
   await replaced.close();
   let event = await next();
@@ -81,7 +81,7 @@ test('a reset omits an unreachable partition, and the whole feed resets when it 
 });
 
 test('a stopped partition ends the feed with a fault instead of an incomplete snapshot', async () => {
-  benches[1].replica.feed.end();
+  benches[1].replica.reader.feed.end();
   await expect(readSnapshot()).rejects.toThrow('partition 1 has stopped');
 });
 
