@@ -35,7 +35,9 @@ export function scrapeFields() {
       .string()
       .min(1)
       .optional()
-      .describe('One YAML file of targets, which may be missing or have only comments'),
+      .describe(
+        'One YAML file of targets, which may be missing or have only comments; unused if a job reads it',
+      ),
     scrapeConsulService: list('Consul service whose instances are scraped'),
     scrapeConsulTag: list(
       'Tag that a Consul instance must have to be scraped; alone, it selects services too',

@@ -53,8 +53,8 @@ export class Scraping {
    */
   constructor(options: ScrapingOptions, onBusy?: () => void) {
     const { config, consul, brokers, credentials, clock, logger } = options;
-    const { hostId, scrapeIntervalMs: intervalMs, scrapeTimeoutMs: timeoutMs } = config;
-    const defaults = { hostId, intervalMs, timeoutMs };
+    const { hostId } = config;
+    const defaults = targetDefaultsOf(config);
     const targets = (config.scrape ?? []).map((text) => targetOfUrl(text, defaults));
     checkConsulFlags(config, consul);
     this.#logger = logger;
@@ -103,8 +103,10 @@ export class Scraping {
   }
 
   /** Starts the jobs of `prometheus.yml` and the status series. @throws {Fault} if the file is invalid. */
-  async start({ prometheusConfig, skipUnsupportedJobs, hostId }: AgentConfig, clock: Clock): Promise<void> {
+  async start(config: AgentConfig, clock: Clock): Promise<void> {
+    const { prometheusConfig, skipUnsupportedJobs, hostId } = config;
     if (prometheusConfig !== undefined) await this.#follow(prometheusConfig, skipUnsupportedJobs, clock);
+    this.#discoverOptionalFile(config, clock);
     const listSources = () => this.#scraper.listSources();
     void reportScrapeStatus(
       { hostId, listSources, config: this.#reloader, onScrape: this.#batcher.add, clock },
@@ -181,19 +183,30 @@ export class Scraping {
         { pattern, targetOf: fileTargetsOf(defaults), clock, onChange: listenerOf(`file ${pattern}`) },
         signal,
       );
-    const { optionalScrapeFile } = config;
-    if (optionalScrapeFile !== undefined) {
-      const onChange = listenerOf(`file ${optionalScrapeFile}`);
-      const pattern = optionalScrapeFile.replaceAll(/[*?[\\]/g, String.raw`\$&`);
-      void discoverFiles(
-        { pattern, isOptional: true, targetOf: fileTargetsOf(defaults), clock, onChange },
-        signal,
-      );
-    }
     if (consul === undefined || !scrapesConsul(config)) return;
     const { scrapeConsulService: services, scrapeConsulTag: tags, scrapeConsulNode: node } = config;
     const watches = (this.#watches = new ConsulWatches(consul));
     discoverConsul({ watches, services, tags, node, defaults, onChange: listenerOf('Consul') }, signal);
+  }
+
+  /** Call it after the jobs have been loaded, because a file that one of them reads is left to that job. */
+  #discoverOptionalFile(config: AgentConfig, clock: Clock): void {
+    const { optionalScrapeFile: path } = config;
+    if (path === undefined) return;
+    void discoverFiles(
+      {
+        pattern: path.replaceAll(/[*?[\\]/g, String.raw`\$&`),
+        isOptional: true,
+        listOtherReaders: () => [
+          ...config.scrapeFile.map((pattern) => ({ pattern })),
+          ...(this.#reloader?.filePatterns ?? []).map((pattern) => ({ pattern, matchesHidden: true })),
+        ],
+        targetOf: fileTargetsOf(targetDefaultsOf(config)),
+        clock,
+        onChange: (found) => this.#scraper.setTargets(`file ${path}`, found),
+      },
+      this.#stop.signal,
+    );
   }
 
   async #reportTargets({ config, brokers, credentials, clock, logger }: ScrapingOptions): Promise<void> {
@@ -231,6 +244,10 @@ export class Scraping {
     }
     this.#shipper.pump();
   }
+}
+
+function targetDefaultsOf({ hostId, scrapeIntervalMs, scrapeTimeoutMs }: AgentConfig): TargetDefaults {
+  return { hostId, intervalMs: scrapeIntervalMs, timeoutMs: scrapeTimeoutMs };
 }
 
 function checkConsulFlags(config: AgentConfig, consul: ConsulOptions | undefined): void {

@@ -2,6 +2,8 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
@@ -87,4 +89,22 @@ export async function runCli(args: readonly string[], folder: string): Promise<R
   program.child.stdin.end();
   const status = await program.ended;
   return { status, stdout: program.stdout, stderr: program.stderr };
+}
+
+export interface Exporter {
+  /** `host:port` */
+  readonly address: string;
+  readonly countScrapes: () => number;
+}
+
+/** Serves `text` as Prometheus metrics. */
+export async function startExporter(text: string): Promise<Exporter> {
+  let scrapes = 0;
+  const server = createServer((_, response) => {
+    scrapes++;
+    response.setHeader('content-type', 'text/plain; version=0.0.4').end(text);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, countScrapes: () => scrapes };
 }

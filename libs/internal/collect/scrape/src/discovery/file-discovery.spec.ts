@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -53,12 +53,14 @@ test('a second YAML document is reported, and the first one is used', async () =
   });
 });
 
-function follow(name: string) {
+function follow(name: string, otherNames: readonly string[] = []) {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-targets-'));
   const [clock, stop] = [new FakeClock(), new AbortController()];
   let current: Discovery | undefined;
   const onChange = (discovery: Discovery): void => void (current = discovery);
-  const running = discoverFiles({ pattern: join(folder, name), targetOf, clock, onChange }, stop.signal);
+  const listOtherReaders = () => otherNames.map((other) => ({ pattern: join(folder, other) }));
+  const options = { pattern: join(folder, name), listOtherReaders, targetOf, clock, onChange };
+  const running = discoverFiles(options, stop.signal);
   onTestFinished(async () => {
     stop.abort();
     await running;
@@ -94,3 +96,20 @@ test('a missing file is a problem until it is created', async () => {
   writeFileSync(join(folder, 'a.json'), '[{"targets": ["localhost:1"]}]');
   expect(await poll(2)).toEqual({ hosts: ['web-1'], problems: [] });
 }, 60_000);
+
+test.each(['a.yml', 'a.*', 'link.json'])(
+  'a file has no targets while another discovery reads %s',
+  async (other) => {
+    const otherNames = ['absent/*.yml', other];
+    const { folder, poll } = follow('*.yml', otherNames);
+    await poll(0);
+    writeFileSync(join(folder, 'a.yml'), '- targets: [a:1]');
+    writeFileSync(join(folder, 'b.yml'), '- targets: [b:1]');
+    symlinkSync('a.yml', join(folder, 'link.json'));
+    expect(await poll(2)).toEqual({ hosts: ['b'], problems: [] });
+    otherNames.pop();
+    expect(await poll(2)).toEqual({ hosts: ['a', 'b'], problems: [] });
+    otherNames.push(other);
+    expect(await poll(2)).toEqual({ hosts: ['b'], problems: [] });
+  },
+);

@@ -12,13 +12,18 @@ import { expandPattern, isPattern } from './file-pattern.ts';
 import type { SourceState } from './polling.ts';
 import { parseTargetFile, type TargetOf } from './target-file.ts';
 
-export interface FileDiscoveryOptions<T> {
+interface FileSelection {
   /** A path, or a pattern of file-pattern.ts. */
   readonly pattern: string;
   /** Whether a wildcard matches a name that starts with a dot, as in Prometheus. */
   readonly matchesHidden?: boolean;
+}
+
+export interface FileDiscoveryOptions<T> extends FileSelection {
   /** Whether a missing or empty file is intended. */
   readonly isOptional?: boolean;
+  /** A file that one of these discoveries reads, under any path, counts as missing. */
+  readonly listOtherReaders?: () => readonly FileSelection[];
   readonly targetOf: TargetOf<T>;
   readonly clock: Clock;
   readonly onChange: (discovery: SourceState<T>) => void;
@@ -77,13 +82,14 @@ async function parseFiles<T>(
 }
 
 /** @param known the files that keep their targets if the folder cannot be listed. */
-async function readFiles(
-  { pattern, matchesHidden = false }: Pick<FileDiscoveryOptions<unknown>, 'pattern' | 'matchesHidden'>,
+async function readFiles<T>(
+  { pattern, matchesHidden = false, listOtherReaders }: FileDiscoveryOptions<T>,
   known: readonly string[],
 ): Promise<Contents> {
   const contents = new Map<string, Buffer | string>();
   try {
     for (const path of await listFiles(pattern, matchesHidden)) {
+      if (await isSelectedBy(listOtherReaders?.() ?? [], path)) continue;
       const content = await readContent(path);
       if (content !== undefined) contents.set(path, content);
     }
@@ -100,6 +106,24 @@ async function listFiles(pattern: string, matchesHidden: boolean): Promise<reado
   if (paths.length > FILES_MAX)
     throw new Error(`${paths.length} files match (limit ${FILES_MAX}); merge them`);
   return paths;
+}
+
+async function isSelectedBy(selections: readonly FileSelection[], path: string): Promise<boolean> {
+  const identity = selections.length === 0 ? undefined : await identifyFile(path);
+  if (identity === undefined) return false;
+  for (const { pattern, matchesHidden = false } of selections) {
+    // The other discovery reports its own errors.
+    const paths = await listFiles(pattern, matchesHidden).catch(() => []);
+    const identities = await Promise.all(paths.map(identifyFile));
+    if (identities.includes(identity)) return true;
+  }
+  return false;
+}
+
+/** Returns the same value for all links to a file, or undefined if the file cannot be examined. */
+async function identifyFile(path: string): Promise<string | undefined> {
+  const stats = await stat(path, { bigint: true }).catch(() => undefined);
+  return stats && `${stats.dev}:${stats.ino}`;
 }
 
 /** Returns undefined if the file does not exist. */

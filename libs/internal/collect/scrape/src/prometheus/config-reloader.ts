@@ -27,6 +27,11 @@ export class ConfigReloader {
   lossySettings: readonly string[] = [];
   /** The names of the unsupported jobs of the running configuration. */
   skippedJobs: readonly string[] = [];
+  /**
+   * The patterns of the running configuration's `file_sd_configs`.
+   * @internal
+   */
+  filePatterns: readonly string[] = [];
   readonly #jobs: JobManager;
   #reloading = Promise.resolve();
 
@@ -61,6 +66,8 @@ export class ConfigReloader {
       if (finding.verdict === 'ignored')
         logger.warn({ detail: formatFinding(finding) }, 'a setting is ignored');
     this.#jobs.apply(config.jobs);
+    const sources = config.jobs.flatMap((job) => job.sources);
+    this.filePatterns = sources.filter((source) => source.kind === 'file').map(({ pattern }) => pattern);
     this.problem = undefined;
     this.lossySettings = listLossySettings(config);
     this.skippedJobs = config.skippedJobs;
