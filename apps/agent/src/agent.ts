@@ -29,8 +29,8 @@ export interface AgentOptions extends Link {
 const PROBLEM_METRIC = 'agent_problem';
 /** Maximum reports in one buffered record. A tick with many demo hosts writes several records. */
 const RECORD_REPORTS = 500;
-/** The time for batches in flight to finish at shutdown. Unacknowledged reports stay on disk. */
-const DRAIN_MS = 2_000;
+/** The time for a measurement in progress to finish and to be acknowledged at shutdown. */
+const MEASUREMENT_WAIT_MS = 2_000;
 /** The deadline for reading one of the host's own reports from a broker. */
 const LOOKUP_DEADLINE_MS = 3_000;
 
@@ -44,6 +44,7 @@ export class Agent {
   readonly #demo: readonly { readonly host: DemoHost; readonly builder: ReportBuilder }[];
   readonly #drops: RecentIncrease;
   readonly #refusals: RecentIncrease;
+  #sampling: Promise<void> | undefined;
   #lost = 0;
   #diskFault: string | undefined;
 
@@ -95,7 +96,8 @@ export class Agent {
   /** Measures until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const isReporting = (): boolean => this.#shipper.counts.stored > this.#demo.length;
-    await Promise.all([fillDemoHistory({ ...this.#options, isReporting }, signal), this.#sample(signal)]);
+    this.#sampling = this.#sample(signal);
+    await Promise.all([fillDemoHistory({ ...this.#options, isReporting }, signal), this.#sampling]);
   }
 
   async #sample(signal: AbortSignal): Promise<void> {
@@ -122,15 +124,22 @@ export class Agent {
     });
   }
 
-  /** Waits briefly for batches in flight, and leaves the remaining reports on disk. */
+  /** Sends the buffered reports and the last measurement. Unacknowledged reports stay on disk. */
   async close(): Promise<void> {
-    const drained = Promise.all([this.#shipper.settled(), this.#collector.drain()]);
-    await Promise.race([drained, sleep(this.#options.clock, DRAIN_MS)]);
+    const timeout = sleep(this.#options.clock, MEASUREMENT_WAIT_MS);
+    // The waits overlap, so that a slow measurement and an unreachable broker do not add up.
+    await Promise.all([this.#shipper.drain(), Promise.race([this.#finishMeasurement(), timeout])]);
     this.#shipper.close();
     this.#stream.close();
     await this.#shipper.settled();
     this.#buffer.close();
     this.#collector.close();
+  }
+
+  async #finishMeasurement(): Promise<void> {
+    // The caller of `run` receives the error.
+    await this.#sampling?.catch(() => undefined);
+    await Promise.all([this.#shipper.settled(), this.#collector.drain()]);
   }
 
   /** True while pool threads are blocked in the kernel, which prevents Node from exiting. */

@@ -10,3 +10,4 @@ export { peerStream } from './peer-stream.ts';
 export { planBrokerDiscovery } from './broker-discovery.ts';
 export { watchReceiverTests } from './receiver-test-watch.ts';
 export { SilenceProbe } from './silence-probe.ts';
+export { classifyRefusal } from './refusal-kind.ts';

@@ -163,12 +163,13 @@ export class Scraping {
     readiness.watchProblem('samples', () => this.#diskFault ?? this.#shipper.problem);
   }
 
-  /** Leaves unacknowledged samples on disk. */
+  /** Sends the buffered samples. Unacknowledged samples stay on disk. */
   async close(): Promise<void> {
     this.#stop.abort();
     this.#scraper.close();
     this.#batcher.close();
     this.#watches?.close();
+    await this.#shipper.drain();
     await this.#shipper.close();
     await this.#nodeExporters.close();
     this.#client.close();

@@ -211,3 +211,38 @@ test.each([
   expect(storedAges).toEqual(ages);
   expect(buffer.waiting).toBe(0);
 });
+
+test('a drain sends the samples that wait for a retry, and leaves no file', async () => {
+  const { clock, broker, shipper, add, close, folder } = setUp();
+  broker.failure = new Fault('unavailable', 'cannot connect');
+  for (const timeMs of [1, 2]) add(scrapeAt(timeMs));
+  await clock.advance(30_000);
+  broker.failure = undefined;
+  await shipper.drain();
+  expect(broker.stored.flatMap(({ timesMs }) => timesMs)).toEqual([1, 2]);
+  await close();
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test.each(['unavailable', 'unauthenticated'] as const)(
+  'a drain ends at once after the fault %s',
+  async (code) => {
+    const { clock, broker, shipper, buffer, add } = setUp();
+    broker.failure = new Fault(code, 'refused');
+    add(scrapeAt(1));
+    await clock.advance(0);
+    await shipper.drain();
+    expect(buffer.waiting).toBe(1);
+  },
+);
+
+test('a drain waits for the retry after backpressure', async () => {
+  const { clock, broker, shipper, buffer, add } = setUp();
+  broker.failure = new Fault('resource_exhausted', 'too many samples', { retryAfterMs: 1_000 });
+  add(scrapeAt(1));
+  const waitingAtEnd = shipper.drain().then(() => buffer.waiting);
+  await clock.advance(0);
+  broker.failure = undefined;
+  await clock.advance(1_000);
+  expect(await waitingAtEnd).toBe(0);
+});

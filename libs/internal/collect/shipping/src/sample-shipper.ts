@@ -9,7 +9,7 @@
  * 4. A batch with a request that is refused whole because of a clock or a token is held on disk. It is sent
  *    once more when the brokers store samples again.
  */
-import type { PushedSamples, SampleClient } from '@ringwatch/broker-client/internal';
+import { classifyRefusal, type PushedSamples, type SampleClient } from '@ringwatch/broker-client/internal';
 import { backoffMs, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
 import { countListed, type ListedBatch } from '@ringwatch/samples/internal';
@@ -76,6 +76,15 @@ export class SampleShipper {
     this.#loop.pump();
   }
 
+  /**
+   * Sends the waiting samples before a stop, within the limits of {@link SendLoop.drain}. Any failure except
+   * backpressure ends it, so that unreachable brokers do not delay the stop.
+   * @internal
+   */
+  drain(): Promise<void> {
+    return this.#loop.drain(() => this.buffer.waiting);
+  }
+
   /** Cancels the request in flight. Its samples stay on disk for the next process. */
   async close(): Promise<void> {
     this.#loop.close();
@@ -126,6 +135,7 @@ export class SampleShipper {
     const requestedMs = Math.min(fault.retryAfterMs ?? 0, RETRY_MAX_MS);
     batch.failures++;
     this.#loop.retry(batch, Math.max(delayMs, requestedMs));
+    if (classifyRefusal(fault) !== 'backpressure') this.#loop.abandonDrain();
   }
 
   #count({ written, refused, firstFault }: PushedSamples, { mustHold }: Batch): void {

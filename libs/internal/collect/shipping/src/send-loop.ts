@@ -1,5 +1,5 @@
 /** Takes batches from a disk buffer, limits the batches in flight, and schedules their retries. */
-import type { Clock } from '@ringwatch/kernel';
+import { sleep, type Clock } from '@ringwatch/kernel';
 
 export interface SendLoopOptions<Batch> {
   readonly clock: Clock;
@@ -14,6 +14,11 @@ export interface SendLoopOptions<Batch> {
   readonly send: (batch: Batch, signal: AbortSignal) => Promise<void>;
 }
 
+/** A drain ends when the backlog has not shrunk for this long. */
+export const DRAIN_STALL_MS = 2_000;
+/** The limit of a drain. Docker kills a container 10 s after SIGTERM. */
+export const DRAIN_MS_MAX = 8_000;
+
 export class SendLoop<Batch extends object> {
   readonly #stop = new AbortController();
   /** The function that cancels the timer of each parked batch. */
@@ -22,6 +27,11 @@ export class SendLoop<Batch extends object> {
   readonly #due: Batch[] = [];
   readonly #onSettled: (() => void)[] = [];
   #inFlight = 0;
+  /** The start of the newest attempt. */
+  #sentMs = 0;
+  #isDraining = false;
+  /** Wakes a drain. */
+  #attemptEnded: AbortController | undefined;
 
   constructor(private readonly options: SendLoopOptions<Batch>) {}
 
@@ -36,9 +46,11 @@ export class SendLoop<Batch extends object> {
       const batch = this.#due.shift() ?? this.#take();
       if (batch === undefined) break;
       this.#inFlight++;
+      this.#sentMs = this.options.clock.monotonicMs();
       void this.options.send(batch, this.#stop.signal).finally(() => {
         this.#inFlight--;
         this.pump();
+        this.#attemptEnded?.abort();
       });
     }
     if (this.#inFlight > 0) return;
@@ -61,16 +73,56 @@ export class SendLoop<Batch extends object> {
     return this.#inFlight === 0 ? Promise.resolve() : new Promise((resolve) => this.#onSettled.push(resolve));
   }
 
+  /**
+   * Sends the backlog before a stop, for as long as it shrinks. A parked batch that pauses the loop is
+   * retried at once. Other parked batches stay parked. A loop that has already stalled is not waited for.
+   * @param countWaiting returns the size of the backlog.
+   */
+  async drain(countWaiting: () => number): Promise<void> {
+    const { clock } = this.options;
+    if (this.#inFlight > 0 && clock.monotonicMs() - this.#sentMs >= DRAIN_STALL_MS) return;
+    const limitMs = clock.monotonicMs() + DRAIN_MS_MAX;
+    let untilMs = clock.monotonicMs() + DRAIN_STALL_MS;
+    this.#isDraining = !this.#stop.signal.aborted;
+    if (this.#isPaused()) this.#retryParkedNow();
+    this.pump();
+    while (this.#isDraining && (this.#inFlight > 0 || this.#isPaused())) {
+      const leftMs = untilMs - clock.monotonicMs();
+      if (leftMs <= 0) break;
+      const waiting = countWaiting();
+      this.#attemptEnded = new AbortController();
+      await sleep(clock, Math.ceil(leftMs), this.#attemptEnded.signal);
+      if (countWaiting() < waiting) untilMs = Math.min(clock.monotonicMs() + DRAIN_STALL_MS, limitMs);
+    }
+  }
+
+  /** Ends the wait of a running drain. */
+  abandonDrain(): void {
+    this.#isDraining = false;
+    this.#attemptEnded?.abort();
+  }
+
   /** Stops taking batches, and cancels the retries. */
   close(): void {
     this.#stop.abort();
+    this.abandonDrain();
     for (const cancel of this.#timers.values()) cancel();
   }
 
+  #retryParkedNow(): void {
+    for (const [batch, cancel] of this.#timers) {
+      cancel();
+      this.#due.push(batch);
+    }
+    this.#timers.clear();
+  }
+
+  #isPaused(): boolean {
+    return this.options.pausesForRetry && this.#timers.size > 0;
+  }
+
   #maySend(): boolean {
-    const { inFlightMax, pausesForRetry } = this.options;
-    const isPaused = pausesForRetry && this.#timers.size > 0;
-    return !this.#stop.signal.aborted && !isPaused && this.#inFlight < inFlightMax;
+    return !this.#stop.signal.aborted && !this.#isPaused() && this.#inFlight < this.options.inFlightMax;
   }
 
   #take(): Batch | undefined {

@@ -107,6 +107,14 @@ export class Shipper {
     return this.#loop.settled();
   }
 
+  /**
+   * Sends the waiting reports before a stop, within the limits of {@link SendLoop.drain}.
+   * @internal
+   */
+  drain(): Promise<void> {
+    return this.#loop.drain(() => this.#buffer.waiting);
+  }
+
   /** Stops reading from the buffer. Parked reports stay on disk. */
   close(): void {
     this.#loop.close();

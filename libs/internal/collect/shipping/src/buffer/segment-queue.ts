@@ -215,6 +215,10 @@ export class SegmentQueue<T> {
 
   /** Closes the files, and deletes segments that are fully acknowledged. */
   close(): void {
+    const { folder, logger } = this.#options;
+    const { waiting } = this;
+    if (waiting > 0)
+      logger?.warn({ waiting, folder }, `unsent ${this.#format.noun} stay on disk for the next start`);
     this.#active = undefined;
     for (const segment of this.#segments.slice()) {
       if (isAcknowledged(segment)) this.#remove(segment);
