@@ -1,6 +1,6 @@
 /** The prompt before a deletion or another change. */
-import { createInterface } from 'node:readline';
 import { asLines, EXIT, Failure, pauseProgress } from '@ringwatch/operator-client';
+import { isAlreadyClosed, isInBackground, readLine } from './terminal-input.ts';
 
 export interface DeletionFlags {
   readonly yes?: boolean;
@@ -21,13 +21,14 @@ export async function confirmChange(question: string, refusal: string): Promise<
   if (!isConfirmed) throw new Failure(refusal);
 }
 
-/** @returns whether the answer is yes. The signal ends the wait. */
-async function ask(prompt: string, signal?: AbortSignal): Promise<boolean> {
+/** @returns whether the answer is yes. */
+async function ask(prompt: string): Promise<boolean> {
   process.stderr.write(prompt);
-  const input = createInterface({ input: process.stdin, signal });
-  const answer = await input[Symbol.asyncIterator]().next();
-  input.close();
-  return answer.done !== true && /^y(es)?$/i.test(answer.value.trim());
+  return isYes(await readLine());
+}
+
+function isYes(answer: string | undefined): boolean {
+  return /^y(es)?$/i.test(answer?.trim() ?? '');
 }
 
 /** Shows a preview, and asks. @throws {Failure} without a terminal, or unless the answer is yes. */
@@ -58,7 +59,7 @@ export function printWarnings(warnings: readonly string[]): void {
 }
 
 /**
- * Warns of a deletion that scripts may run without `--yes`, and asks only if a user can see the question.
+ * Warns of a deletion that scripts may run without `--yes`. It asks only if a user can answer.
  * @throws {Failure} if the user declines.
  */
 export async function warnBeforeDeletion(
@@ -68,9 +69,11 @@ export async function warnBeforeDeletion(
 ): Promise<void> {
   printWarnings(warnings);
   const isInteractive = process.stdin.isTTY && process.stderr.isTTY;
-  if (!isInteractive || yes) return;
-  const prompt = `${question} Without an answer, this proceeds in ${UNANSWERED_SECONDS} s. [y/N] `;
+  if (!isInteractive || yes || isInBackground()) return;
   const deadline = AbortSignal.timeout(UNANSWERED_SECONDS * 1_000);
-  const isConfirmed = await ask(prompt, deadline);
+  const answer = readLine(deadline);
+  if (await isAlreadyClosed(answer)) return;
+  process.stderr.write(`${question} Without an answer, this proceeds in ${UNANSWERED_SECONDS} s. [y/N] `);
+  const isConfirmed = isYes(await answer);
   if (!isConfirmed && !deadline.aborted) throw new Failure('nothing was changed');
 }
