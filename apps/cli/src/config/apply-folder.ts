@@ -76,13 +76,16 @@ export async function applyFolder(
     const count = changes.filter(({ action }) => action === kind).length;
     return dryRun ? `${count} to ${kind}` : `${count} ${kind}d`;
   });
-  const lines = [
-    ...changes.flatMap((change) => [
-      `${change.action}${dryRun ? '' : 'd'} ${idOf(change)}`,
-      ...listChanges(change, sources, dryRun),
-    ]),
+  const titleOf = (change: Plan['changes'][number]): string =>
+    `${change.action}${dryRun ? '' : 'd'} ${idOf(change)}`;
+  const details = changes.flatMap((change) => [titleOf(change), ...listChanges(change, sources, dryRun)]);
+  const closing = [
     ...warnings.map((warning) => `warning: ${warning}`),
     `${counts.join(', ')}, ${unchanged} unchanged${dryRun ? '; nothing was written' : ''}`,
   ];
-  return { response: { dryRun, changes, applied, unchanged, warnings }, lines };
+  return {
+    response: { dryRun, changes, applied, unchanged, warnings },
+    lines: [...details, ...closing],
+    summary: [...changes.map(titleOf), ...closing],
+  };
 }

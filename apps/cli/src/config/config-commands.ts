@@ -40,6 +40,8 @@ interface Flags extends ConfigSyncFlags, WriteFlags, ApplyFlags, ExportFlags, Me
   readonly value?: string;
   readonly effective?: boolean;
   readonly wait?: boolean;
+  /** False with `--no-diff`. */
+  readonly diff?: boolean;
   readonly json?: boolean;
   /** Milliseconds. */
   readonly timeout: number;
@@ -55,6 +57,7 @@ type Handler = (
 type AddCommand = (usage: string, description: string, handler: Handler) => Command;
 
 const WAIT_TIMEOUT_MS = 30_000;
+const NO_DIFF = ['--no-diff', 'omit the changed fields from the text output'] as const;
 
 export function addConfigCommands(program: Command, context: CommandContext): void {
   const { print } = context;
@@ -89,10 +92,9 @@ export function addConfigCommands(program: Command, context: CommandContext): vo
 
 function addDocumentCommands(add: AddCommand, { api: broker, print }: CommandContext): void {
   const addWrite: AddCommand = (...declaration) =>
-    withWriteOptions(add(...declaration)).option(
-      '--if-version <version>',
-      'fail unless the document has this version; 0-0 means absent',
-    );
+    withWriteOptions(add(...declaration))
+      .option('--if-version <version>', 'fail unless the document has this version; 0-0 means absent')
+      .option(...NO_DIFF);
   add('get <family/key>', 'print the value of a document', async (api, [name], flags) => {
     const id = parseId(name);
     if (flags.effective !== true) return printDocument(await readStored(api, id), print);
@@ -165,7 +167,8 @@ function addFolderCommands(add: AddCommand, print: Print): void {
     ),
   )
     .option('--prune', 'delete documents without a file, in the families that have a folder')
-    .option('--force', 'let --prune delete more than 30% of a family');
+    .option('--force', 'let --prune delete more than 30% of a family')
+    .option(...NO_DIFF);
 }
 
 function addRecoveryCommands(add: AddCommand): void {
@@ -216,7 +219,8 @@ function parseTimeout(text: string): number {
 
 /** Prints the outcome. As text it precedes the wait; `--json` prints one object at the end. */
 async function finish(api: ConfigApi, outcome: Outcome, flags: Flags, print: Print): Promise<void> {
-  const { response, lines } = outcome;
+  const { response, summary = outcome.lines } = outcome;
+  const lines = (flags.diff ?? true) ? outcome.lines : summary;
   if (flags.wait !== true || flags.dryRun === true) return print(response, asLines(lines));
   if (flags.json !== true) print(response, asLines(lines));
   const { consumers, lines: verdict, failure } = await waitForConsumers(api, flags.timeout, systemClock);

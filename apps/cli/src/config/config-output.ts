@@ -14,6 +14,8 @@ import { table } from '../cluster-view.ts';
 export interface Outcome {
   readonly response: object;
   readonly lines: readonly string[];
+  /** The lines without the changed fields, if they include any. */
+  readonly summary?: readonly string[];
 }
 
 export function formatTable(header: readonly string[], rows: readonly (readonly string[])[]): string {

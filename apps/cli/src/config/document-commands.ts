@@ -112,7 +112,8 @@ export async function runWrite(
     : `${value === undefined ? 'deleted' : 'wrote'} ${idOf(id)}, version ${version}`;
   const warnings = history === undefined ? [] : [`warning: ${history}`];
   if (previous.fault !== undefined) warnings.push(`warning: the old values are unknown: ${previous.fault}`);
-  return { response: { ...written, diff }, lines: [...diff, summary, ...warnings] };
+  const closing = [summary, ...warnings];
+  return { response: { ...written, diff }, lines: [...diff, ...closing], summary: closing };
 }
 
 /** A failed read must not prevent the write, which may repair an unreadable document. */

@@ -119,6 +119,28 @@ test.each<[string, () => unknown]>([
   expect(documents.size).toBe(0);
 });
 
+test.each<[string, string, () => unknown]>([
+  ['a missing folder', 'r/*.yml', () => remove('r')],
+  ['an empty folder', 'r/*.yml', () => remove('r/a.yml', 'r/b.yml')],
+  ['a truncated configuration', 'r/*.yml', () => write('prometheus.yml', '')],
+  ['empty files', 'r/a.yml, r/b.yml', () => [write('r/a.yml', ''), write('r/b.yml', '')]],
+])('the command in the warning deletes the rules of %s, and asks nothing', async (_, patterns, accident) => {
+  const config = await syncFiles(patterns, 'r/a.yml', 'r/b.yml');
+  accident();
+  const output = await runRules('sync', config, '--keep-missing');
+  expect(output).toContain(`run "ringwatch rules sync --delete-missing ${config}"`);
+  typeAnswer(() => 'n');
+  await runRules('sync', '--delete-missing', config);
+  expect(documents.size).toBe(0);
+});
+
+test('--delete-missing deletes the rules of a missing file that is listed by name', async () => {
+  const config = await syncFiles('a.yml, b.yml', 'a.yml', 'b.yml');
+  remove('a.yml');
+  await runRules('sync', '--delete-missing', config);
+  expect([...documents.keys()]).toEqual(['R1']);
+});
+
 test('sync deletes the rules of each deleted file, including the last', async () => {
   const config = await syncFiles('r/*.yml, unused/*.yml', 'r/a.yml', 'r/b.yml');
   remove('r/a.yml');

@@ -27,6 +27,7 @@ interface SyncFlags extends ImportFlags {
   /** Whether a missing file without wildcards is skipped instead of failing the sync. */
   readonly skipsMissing?: boolean;
   readonly keepMissing?: boolean;
+  readonly deleteMissing?: boolean;
 }
 
 /** Reviews the deletion of rules. Files are identified by their owner names. */
@@ -130,7 +131,8 @@ export async function syncRules(path: string, flags: SyncFlags, print: Print): P
     isNamedByPath: false,
   };
   const listed = await listRuleFiles(config);
-  const files = flags.skipsMissing ? listed.files.filter(existsSync) : listed.files;
+  const { skipsMissing = false, keepMissing, deleteMissing = false } = flags;
+  const files = skipsMissing || deleteMissing ? listed.files.filter(existsSync) : listed.files;
   const result = await readValidFiles(files, print, '; nothing was imported');
   const rules = result.rules.map((rule) => {
     const intervalMs = rule.document.intervalMs ?? config.evaluationIntervalMs;
@@ -144,11 +146,12 @@ export async function syncRules(path: string, flags: SyncFlags, print: Print): P
       losing,
       config,
       { ...listed, files },
-      flags.keepMissing ?? false,
+      { path, keepMissing, deleteMissing },
     );
     return { kept: kept.map(toOwner), warnings };
   };
-  await storeRules({ ...result, rules }, names, { ...flags, prune: true }, print, guard);
+  const yes = flags.yes ?? deleteMissing;
+  await storeRules({ ...result, rules }, names, { ...flags, prune: true, yes }, print, guard);
 }
 
 /** Returns the owner names of the files that lose all their rules. */

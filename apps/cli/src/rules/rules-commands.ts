@@ -41,6 +41,12 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
   )
     .option('-y, --yes', 'delete all rules of a file without confirmation')
     .option('--keep-missing', 'keep the rules of an empty file, and of a pattern that matches no file')
+    .addOption(
+      new Option(
+        '--delete-missing',
+        'delete the rules of all missing and empty files, without confirmation',
+      ).conflicts('keepMissing'),
+    )
     .option('--dry-run', 'list the changes and write nothing')
     .action((file: string, _: unknown, command: Command) => syncRules(file, flagsOf(command), print));
   const preview = add(

@@ -1,6 +1,7 @@
 /** Decides whether a file lost its rules by accident: through a typo, a truncation or an unmounted volume. */
 import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { quoteShell } from '@ringwatch/kernel/internal/text';
 import { formatFinding, matchesPattern, type PrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
 import type { ListedFiles } from './listed-files.ts';
 
@@ -10,29 +11,39 @@ export interface DeletionReview {
   readonly warnings: readonly string[];
 }
 
-/**
- * @param losing the absolute paths of the files whose stored rules a sync would delete.
- * @param keepsMissing whether to keep rules also where their deletion may be intended.
- */
+export interface MissingPolicy {
+  /** The path of the prometheus.yml. */
+  readonly path: string;
+  /** Keeps rules also where their deletion may be intended. */
+  readonly keepMissing?: boolean | undefined;
+  /** Deletes rules also where an accident is likely. */
+  readonly deleteMissing?: boolean | undefined;
+}
+
+/** @param losing the absolute paths of the files whose stored rules a sync would delete. */
 export function reviewDeletions(
   losing: readonly string[],
   config: PrometheusConfig,
   { files, skipped }: ListedFiles,
-  keepsMissing: boolean,
+  { path, keepMissing = false, deleteMissing = false }: MissingPolicy,
 ): DeletionReview {
   const kept = skipped.map(({ file }) => file);
   const warnings = skipped.map(formatFinding);
+  if (deleteMissing) return { kept, warnings };
+  const command = `run "ringwatch rules sync --delete-missing ${quoteShell(path)}"`;
   const accident = files.length === 0 ? explainTotalLoss(losing, config) : undefined;
   if (accident !== undefined) {
-    warnings.push(`all stored rules are kept, because ${accident}; to delete them, write "rule_files: []"`);
+    const remedy = `to delete them, write "rule_files: []", or ${command}`;
+    warnings.push(`all stored rules are kept, because ${accident}; ${remedy}`);
     return { kept: losing, warnings };
   }
   for (const file of losing) {
     const doubt = explainMissing(file, config);
     if (doubt === undefined) continue;
-    if (keepsMissing) {
+    if (keepMissing) {
       kept.push(file);
-      warnings.push(`the rules of ${file} are kept, because ${doubt.cause}; to delete them, ${doubt.remedy}`);
+      const remedy = `to delete them, ${doubt.remedy}, or ${command}`;
+      warnings.push(`the rules of ${file} are kept, because ${doubt.cause}; ${remedy}`);
     } else {
       const undo = 'to undo that, restore the file and sync again; --keep-missing keeps such rules';
       warnings.push(`the sync deletes the rules of ${file}, because ${doubt.cause}; ${undo}`);
