@@ -11,9 +11,12 @@ import { fileURLToPath } from 'node:url';
 import { listProjects } from './services/projects.mjs';
 
 const EXIT_USAGE = 64;
+/** Maps the name in an earlier release to the benchmark that measures the same. */
+const ALIASES = new Map([['single', 'memory']]);
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const isBuilt = process.argv[2] === '--no-build';
-const [name, ...args] = process.argv.slice(isBuilt ? 3 : 2);
+const [given, ...args] = process.argv.slice(isBuilt ? 3 : 2);
+const name = ALIASES.get(given) ?? given;
 
 /** Maps each benchmark name in the workspace to its project. */
 function benches() {
@@ -26,7 +29,8 @@ function benches() {
 }
 
 const all = benches();
-const usage = `usage: npm run bench -- [--no-build] NAME [ARG ...], one of: ${[...all.keys()].join(', ')}`;
+const names = [...all.keys(), ...ALIASES.keys()];
+const usage = `usage: npm run bench -- [--no-build] NAME [ARG ...], one of: ${names.join(', ')}`;
 if ([name, ...args].some((arg) => arg === '--help' || arg === '-h')) {
   console.log(usage);
   process.exit(0);
