@@ -96,7 +96,13 @@ test.each(MEASURES)('$id is equal for both sources, and counts replicas once', a
     [{ job: 'other', instance: 'b:9200' }, EXPORTER],
   ];
   const expected = ['a', 'b'].map((host) => [host, EXPECTED[measure.id]]);
-  for (const options of [{}, { isLarge: true }, { isInstant: true }])
+  for (const options of [
+    {},
+    { isLarge: true },
+    { isInstant: true },
+    { peak: 'max' },
+    { peak: 'min' },
+  ] as const)
     expect(await query(measure, targets, options)).toEqual(expected);
 });
 
@@ -159,4 +165,71 @@ test('a custom counter adds its series, but not its replicas', async () => {
   const metrics = { 'jobs_total{queue="a"}': 1, 'jobs_total{queue="b"}': 2 };
   const targets = ['1', '2'].map((replica): Target => [{ instance: 'a:80', replica }, metrics]);
   expect(await query(customMeasure('jobs_total', 'rate'), targets)).toEqual([['a', 3]]);
+});
+
+/** Returns the values of an agent whose series have samples at `times`. */
+async function agentValues(
+  measure: MeasureMetrics,
+  times: readonly number[],
+  metrics: Readonly<Record<string, (time: number) => number>>,
+  options: Partial<FleetOptions>,
+): Promise<number[]> {
+  const source = new MemorySource();
+  for (const [selector, valueAt] of Object.entries(metrics)) {
+    const labels = Object.fromEntries(parseSelector(selector).map(({ name, value }) => [name, value]));
+    source.add(
+      { ...labels, instance: 'a' },
+      times.map((time) => [time * 1_000, valueAt(time)] as const),
+    );
+  }
+  const expression = parse(measureExpr(measure, { window: '60s', ...options }));
+  const { value } = await evaluate(expression, { source, time: NOW * 1_000 });
+  return ('series' in value ? value.series : []).map(({ values }) => Number(values[0]?.toFixed(9)));
+}
+
+test.each([
+  [0, 1, [0]],
+  [1, 0, [1]],
+  [0, 0, []],
+])(
+  'a CPU with the busy rate %i and the idle rate %i has the utilization %j',
+  async (busy, idle, expected) => {
+    const metrics = { 'cpu_seconds_total{mode="user"}': busy, 'cpu_seconds_total{mode="idle"}': idle };
+    const result = await query(MEASURE_BY_ID.cpu, [[{ instance: 'a' }, metrics]]);
+    expect(result).toEqual(expected.map((value) => ['a', value]));
+  },
+);
+
+test('an idle agent that stops within the window does not appear busy in a large fleet', async () => {
+  const metrics = {
+    'cpu_seconds_total{mode="idle"}': (time: number) => time,
+    uptime_seconds: (time: number) => time,
+  };
+  const valuesAt = (ages: number[]): Promise<number[]> =>
+    agentValues(
+      MEASURE_BY_ID.cpu,
+      ages.map((age) => NOW - age),
+      metrics,
+      { isLarge: true },
+    );
+  expect(await valuesAt([50, 40, 30, 20, 10, 0])).toEqual([0]);
+  expect(await valuesAt([50, 40, 30])).toEqual([]);
+});
+
+test.each([
+  ['max', 0.9],
+  ['min', 0.2],
+] as const)('the %s of a utilization within the window is %f', async (peak, expected) => {
+  const available = new Map([
+    [NOW - 20, 1],
+    [NOW - 10, 8],
+    [NOW, 5],
+  ]);
+  const metrics = {
+    memory_total_bytes: () => 10,
+    memory_available_bytes: (time: number) => available.get(time) ?? 0,
+  };
+  expect(await agentValues(MEASURE_BY_ID.memory, [...available.keys()], metrics, { peak })).toEqual([
+    expected,
+  ]);
 });

@@ -10,7 +10,13 @@ import {
   type HostFilter,
 } from './host-identity.ts';
 import { SILENCE_MAX_SECONDS } from './liveness.ts';
-import { IDLE_MODES, type MeasureMetrics, type Source, type SourceMetrics } from './measures.ts';
+import {
+  IDLE_MODES,
+  MEASURE_BY_ID,
+  type MeasureMetrics,
+  type Source,
+  type SourceMetrics,
+} from './measures.ts';
 import { promqlName, selectorOf } from './promql-text.ts';
 import { availableShareExpr } from './used-share.ts';
 
@@ -24,6 +30,8 @@ export interface QueryOptions {
   readonly isInstant?: boolean;
   /** Reads only the idle CPU modes, and assumes that each series is one core. */
   readonly isLarge?: boolean;
+  /** Takes the highest or lowest value of a gauge or a utilization in the window, instead of the last. */
+  readonly peak?: 'max' | 'min' | undefined;
   /** Further labels to keep. */
   readonly by?: readonly string[];
 }
@@ -35,6 +43,10 @@ export interface FleetOptions extends QueryOptions {
 }
 
 const IDLE = `mode=~"${IDLE_MODES.join('|')}"`;
+const BUSY = `mode!~"${IDLE_MODES.join('|')}"`;
+const [UPTIME] = MEASURE_BY_ID.uptime.agent.names;
+/** The share of a window that an agent's reports must cover for a rate of its idle time. */
+const COVERED_SHARE_MIN = 0.95;
 
 /** Returns an expression with one series per host, whose `instance` is the host id. */
 export function measureExpr(measure: MeasureMetrics, options: FleetOptions): string {
@@ -65,16 +77,26 @@ export function sourceExpr(
   const isInstant = options.isInstant || (isExporter && isIdleForm);
   const window = isExporter && isInstant ? `${SILENCE_MAX_SECONDS}s` : options.window;
   const rate: Select = (...selector) => `${isInstant ? 'irate' : 'rate'}(${select(...selector)}[${window}])`;
+  const gauge = (extreme: 'max' | 'min'): Select =>
+    options.peak ? (...selector) => `${extreme}_over_time(${select(...selector)}[${window}])` : select;
   switch (metrics.formula) {
-    case 'busy':
-      // Averages and ratios are the same for any number of replicas.
-      return isIdleForm
-        ? `clamp_min(1 - sum by (${by}) (avg by (${by}, mode) (${rate(name, IDLE)})), 0)`
-        : `1 - sum by (${by}) (${rate(name, IDLE)}) / (sum by (${by}) (${rate(name)}) > 0)`;
-    case 'used':
-      return `1 - min by (${by}) (${withoutSkipped(availableExpr(metrics, select), metrics, select)})`;
+    case 'busy': {
+      // Averages and ratios are the same for any number of replicas. This ratio selects each series once.
+      if (!isIdleForm)
+        return `1 / (1 + sum by (${by}) (${rate(name, IDLE)}) / sum by (${by}) (${rate(name, BUSY)})) >= 0`;
+      const busy = `clamp_min(1 - sum by (${by}) (avg by (${by}, mode) (${rate(name, IDLE)})), 0)`;
+      if (isInstant) return busy;
+      // The uptime grows by less than the window if the agent's reports cover only a part of it.
+      // A constant uptime proves nothing.
+      const isUncovered = `(delta(${select(UPTIME)}[${window}]) != 0) < ${COVERED_SHARE_MIN} * ${window}`;
+      return `${busy} unless on (instance) ${isUncovered}`;
+    }
+    case 'used': {
+      const available = availableExpr(metrics, gauge(options.peak === 'min' ? 'max' : 'min'));
+      return `1 - min by (${by}) (${withoutSkipped(available, metrics, select)})`;
+    }
     case 'gauge':
-      return `max by (${by}) (${select(name)})`;
+      return `max by (${by}) (${gauge(options.peak ?? 'max')(name)})`;
     case 'age':
       return `time() - max by (${by}) (${select(name)})`;
     case 'rate':
