@@ -1,7 +1,7 @@
 /** The periods in which the alerts of a chart's hosts fired. */
 import { useMemo } from 'preact/hooks';
+import { stepFor } from '@ringwatch/dashboards/internal/pages';
 import type { Labels } from '../chart/prometheus-api.ts';
-import { stepFor } from '../chart/query-steps.ts';
 import { usePolled } from '../chart/use-polled.ts';
 import type { TimeSpan } from '../route.ts';
 import { instancePattern } from '../samples/host-series.ts';

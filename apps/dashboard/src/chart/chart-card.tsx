@@ -18,6 +18,7 @@ import { cursorTime, enlarge } from './chart-time.ts';
 import { ComparisonNote } from './comparison-note.tsx';
 import { pointAt, pointsWithin, type Column } from './columns.ts';
 import { Plot, type PlotProps } from './plot.tsx';
+import { Progress } from './progress.tsx';
 
 /** The fraction of the window's height that an enlarged plot fills. */
 const ENLARGED_SHARE = 0.62;
@@ -99,6 +100,7 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
           </span>
         )}
         {shape.note && <span class="muted">{shape.note}</span>}
+        {props.loading && <Progress />}
         <CursorTime from={span.start} />
         <ChartActions shape={shape} span={span} queries={props.queries} enlarged={enlarged} />
       </header>

@@ -7,7 +7,15 @@ export async function queryEarlier(
   seconds: number,
   query: (steps: Steps) => Promise<QueryResult>,
 ): Promise<QueryResult> {
-  const result = await query({ ...steps, start: steps.start - seconds, end: steps.end - seconds });
+  return moveForward(await query(earlierSteps(steps, seconds)), seconds);
+}
+
+export function earlierSteps(steps: Steps, seconds: number): Steps {
+  return { ...steps, start: steps.start - seconds, end: steps.end - seconds };
+}
+
+/** Moves the samples of the compared period to the displayed period. */
+export function moveForward(result: QueryResult, seconds: number): QueryResult {
   const series = result.series.map(({ metric, values }) => ({
     metric,
     values: values.map(([time, value]) => [time + seconds, value] as const),

@@ -1,10 +1,12 @@
 /** The client for the gateway's Prometheus API. */
+import type { Steps } from '@ringwatch/dashboards/internal/pages';
 import { seriesOfResult, type QueryData, type QuerySeries } from '@ringwatch/kernel/internal/text';
 import { request } from '../live/rest.ts';
 import { presentSeconds } from '../live/server-clock.ts';
 
 export const PROMETHEUS_API = '/prometheus/api/v1';
 
+export type { Steps };
 export type Labels = QuerySeries['metric'];
 export type Sample = QuerySeries['values'][number];
 
@@ -15,13 +17,6 @@ export interface QueryResult {
   readonly truncated: boolean;
   /** The gaps in the data, and the evaluator's annotations. */
   readonly warnings: readonly string[];
-}
-
-/** The evaluation times of a range query, in Unix seconds. Both ends are inclusive. */
-export interface Steps {
-  readonly start: number;
-  readonly end: number;
-  readonly step: number;
 }
 
 interface QueryResponse {

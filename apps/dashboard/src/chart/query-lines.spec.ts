@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
+import { stepFor } from '@ringwatch/dashboards/internal/pages';
 import type { Labels, QueryResult } from './prometheus-api.ts';
 import { seriesNames } from './promql-text.ts';
 import { linesOf } from './query-lines.ts';
-import { columnOf, stepFor, stepsWithin } from './query-steps.ts';
+import { columnOf, stepsWithin } from './query-steps.ts';
 
 const STEPS = { start: 10, end: 50, step: 10 };
 

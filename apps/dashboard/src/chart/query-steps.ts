@@ -1,27 +1,17 @@
 /** Chooses the evaluation times of range queries, and aligns their results with those times. */
+import { alignSteps } from '@ringwatch/dashboards/internal/pages';
 import { presentSeconds, untilPresent } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import type { Column } from './columns.ts';
 import type { Sample, Steps } from './prometheus-api.ts';
 import { secondsOfRange, type Range } from './ranges.ts';
 
-const POINTS_MAX = 360;
-const DAY = 86_400;
-const ROUND_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 43_200];
 const REFRESH_MIN_MS = 5_000;
 const REFRESH_MAX_MS = 60_000;
 
-/** Returns the smallest round step that covers a range with at most `points` steps. */
-export function stepFor(rangeSeconds: number, points = POINTS_MAX): number {
-  const least = rangeSeconds / points;
-  return ROUND_STEPS.find((step) => step >= least) ?? Math.ceil(least / DAY) * DAY;
-}
-
-/** Returns the multiples of `step` within a span and up to the present. A refresh keeps earlier points. */
+/** Returns the multiples of `step` within a span and up to the present. */
 export function stepsWithin(span: TimeSpan, step: number): Steps {
-  const { start, end } = untilPresent(span);
-  const last = Math.floor(end / step) * step;
-  return { start: Math.min(last, Math.ceil(start / step) * step), end: last, step };
+  return alignSteps(untilPresent(span), step);
 }
 
 /** Returns the range that ends now. */

@@ -11,7 +11,8 @@ import {
 } from '@ringwatch/dashboards';
 import { createContext } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
-import { lastSeconds, stepFor } from '../chart/query-steps.ts';
+import { stepFor } from '@ringwatch/dashboards/internal/pages';
+import { lastSeconds } from '../chart/query-steps.ts';
 import { measureSelectors, rangeSelectorsOf } from '../chart/scrape-interval.ts';
 import { usePolled } from '../chart/use-polled.ts';
 import { secondsOfRange, type DashboardsRoute, type TimeSpan } from '../route.ts';

@@ -1,9 +1,10 @@
 /** The page for ad hoc PromQL queries. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { stepFor } from '@ringwatch/dashboards/internal/pages';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
-import { refreshMsFor, shownSpan, stepFor } from '../chart/query-steps.ts';
+import { refreshMsFor, shownSpan } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { warningsOf } from '../chart/settled-queries.ts';

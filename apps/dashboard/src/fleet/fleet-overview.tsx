@@ -1,16 +1,25 @@
 /** Charts of the map's metric for any number of hosts: the spread over hosts, and the average by group. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import {
+  overviewRequest,
+  planOverview,
+  summariseOverview,
+  type OverviewLines,
+  type OverviewPlan,
+} from '@ringwatch/dashboards/internal/pages';
 import { SERIES_MAX } from '../chart/chart-shape.ts';
-import { rateWindow } from '../chart/promql-text.ts';
-import { QueryChart } from '../chart/query-chart.tsx';
-import { refreshMsFor, stepFor } from '../chart/query-steps.ts';
+import { queryRange, type QueryResult, type Steps } from '../chart/prometheus-api.ts';
+import { ResultsChart } from '../chart/query-chart.tsx';
+import type { RangeResults } from '../chart/query-lines.ts';
+import { refreshMsFor } from '../chart/query-steps.ts';
+import { useRangeResults } from '../chart/use-range-results.ts';
 import type { FleetRoute } from '../route.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import { isImported, type FleetHost } from './fleet-store.ts';
 import { labelNames } from './group-hosts.ts';
 import { UNSTATED_INTERVAL_MS } from './host-status.ts';
-import { groupQuery, hostFilter, INSTANT_STEP_MAX_SECONDS, spreadQueries } from './overview-queries.ts';
+import { groupLabels, groupQuery, hostFilter, spreadQueries } from './overview-queries.ts';
 import { isFalling, type Thresholds } from './thresholds.ts';
 
 export interface FleetOverviewProps {
@@ -23,15 +32,14 @@ export interface FleetOverviewProps {
   readonly rangeSeconds: number;
 }
 
-/** The cost of a query grows with the hosts, so a larger fleet gets a shorter range and fewer refreshes. */
-export const LARGE_HOSTS = 300;
+/** The cost of a query grows with the hosts, so a larger fleet gets fewer refreshes. */
 const REFRESH_MS_PER_HOST = 30;
 const REFRESH_MS_PER_IMPORTED_HOST = 60;
-/** A usual scrape interval. Shorter steps would repeat values. */
-const IMPORTED_STEP_SECONDS = 15;
 const REFRESH_STEP_MS = 5_000;
-/** A host may have reported less often in the past. */
-const PAST_WINDOW_SECONDS = 300;
+const NO_LIMIT = 0;
+/** The results of both charts, in the order of their queries. */
+const LINES: readonly (keyof OverviewLines)[] = ['median', 'tail', 'worst', 'groups'];
+const GROUPS_INDEX = LINES.indexOf('groups');
 
 export function FleetOverview(props: FleetOverviewProps): JSX.Element {
   const { route, metric, thresholds, hosts, all, rangeSeconds } = props;
@@ -39,43 +47,83 @@ export function FleetOverview(props: FleetOverviewProps): JSX.Element {
   const filter = useMemo(() => hostFilter(idsOf(hosts), idsOf(all), isAgentOnly), [hosts, all, isAgentOnly]);
   const covered = filter === undefined ? all : hosts;
   const { intervalSeconds, usualLabel } = useMemo(() => traitsOf(covered), [covered]);
-  const isLarge = covered.length > LARGE_HOSTS;
-  const step = stepFor(route.frozen ? route.frozen.end - route.frozen.start : rangeSeconds);
-  const window = rateWindow(Math.max(step, route.frozen ? PAST_WINDOW_SECONDS : 0), intervalSeconds);
-  const isInstant = step <= INSTANT_STEP_MAX_SECONDS;
-  const scope = { metric, hosts: filter, window, isLarge, isAgentOnly, isInstant };
   const importedCount = covered.filter(isImported).length;
+  const label = route.groups[0] ?? usualLabel;
+  const { frozen } = route;
+  const plan = planOverview({
+    measure: metric,
+    worst: thresholds && isFalling(thresholds) ? 'min' : 'max',
+    rangeSeconds: frozen ? frozen.end - frozen.start : rangeSeconds,
+    isFixed: frozen !== undefined,
+    hosts: filter,
+    hostCount: covered.length,
+    importedCount,
+    isAgentOnly,
+    intervalSeconds,
+    by: label === undefined ? [] : groupLabels(label, isAgentOnly),
+  });
+  const spread = spreadQueries(metric, plan);
+  const groups = label === undefined ? [] : [groupQuery(metric, plan, label)];
   const refreshMs =
     (covered.length - importedCount) * REFRESH_MS_PER_HOST + importedCount * REFRESH_MS_PER_IMPORTED_HOST;
-  const label = route.groups[0] ?? usualLabel;
-  const shared = {
-    unit: metric.unit,
-    full: metric.full,
+  const polled = useRangeResults({
+    key: JSON.stringify(plan),
+    queries: [...spread, ...groups],
+    run: (steps, signal) => loadLines(plan, steps, signal),
+    fixed: frozen,
     rangeSeconds,
-    stepMin: importedCount * 2 > covered.length ? IMPORTED_STEP_SECONDS : 0,
-    refreshMs: Math.max(refreshMsFor(step), Math.ceil(refreshMs / REFRESH_STEP_MS) * REFRESH_STEP_MS),
-  };
+    step: plan.step,
+    refreshMs: Math.max(refreshMsFor(plan.step), Math.ceil(refreshMs / REFRESH_STEP_MS) * REFRESH_STEP_MS),
+  });
+  const { value } = polled;
+  const spreadResults = useMemo(() => value && sliceResults(value, 0, GROUPS_INDEX), [value]);
+  const groupResults = useMemo(() => value && sliceResults(value, GROUPS_INDEX, LINES.length), [value]);
+  const axis = { unit: metric.unit, full: metric.full };
   return (
     <section class="overview" aria-label="Overview">
       <h2 class="visually-hidden">Overview</h2>
-      <QueryChart
-        key={`spread ${metric.id}`}
-        {...shared}
+      <ResultsChart
+        {...axis}
         id="overview"
         title={`${metric.title}, ${covered === all ? 'all' : covered.length} hosts`}
-        queries={spreadQueries(scope, thresholds && isFalling(thresholds) ? 'min' : 'max')}
+        polled={{ ...polled, value: spreadResults }}
+        expressions={spread.map(({ expr }) => expr)}
       />
       {label !== undefined && (
-        <QueryChart
-          key={`groups ${metric.id}`}
-          {...shared}
+        <ResultsChart
+          {...axis}
           id="overview-groups"
           title={`Average by ${label}`}
-          queries={[groupQuery(scope, label)]}
+          polled={{ ...polled, value: groupResults }}
+          expressions={groups.map(({ expr }) => expr)}
         />
       )}
     </section>
   );
+}
+
+/** Sends one query, and returns a result for each line that the plan has. */
+function loadLines(plan: OverviewPlan, steps: Steps, signal: AbortSignal): Promise<QueryResult>[] {
+  const request = overviewRequest(plan, steps);
+  const loaded = queryRange(request.query, request, NO_LIMIT, signal).then((result) => ({
+    result,
+    lines: summariseOverview(plan, steps, result.series),
+  }));
+  const names = plan.by.length === 0 ? LINES.slice(0, GROUPS_INDEX) : LINES;
+  return names.map((name) => loaded.then(({ result, lines }) => ({ ...result, series: lines[name] })));
+}
+
+function sliceResults(
+  { steps, queries, results, earlier }: RangeResults,
+  from: number,
+  to: number,
+): RangeResults {
+  return {
+    steps,
+    queries: queries.slice(from, to),
+    results: results.slice(from, to),
+    earlier: earlier?.slice(from, to),
+  };
 }
 
 function idsOf(hosts: readonly FleetHost[]): readonly string[] {

@@ -1,6 +1,7 @@
 /** The fleet page: an overview of all hosts. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { LARGE_HOSTS } from '@ringwatch/dashboards/internal/pages';
 import { isCutOff } from '@ringwatch/live-client';
 import { scaleEnds, type Ends } from '../format/axis.ts';
 import { PastNote } from '../host/past-note.tsx';
@@ -17,7 +18,7 @@ import { compileFind } from './find-hosts.ts';
 import { FleetCounts } from './fleet-counts.tsx';
 import { FLEET_METRICS, fleetMetric, type FleetMetric } from './fleet-metrics.ts';
 import { FleetMap } from './fleet-map.tsx';
-import { FleetOverview, LARGE_HOSTS } from './fleet-overview.tsx';
+import { FleetOverview } from './fleet-overview.tsx';
 import { isImported, type FleetHost } from './fleet-store.ts';
 import { FleetToolbar } from './fleet-toolbar.tsx';
 import { HeatLegend } from './heat-legend.tsx';
@@ -119,6 +120,7 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
           {few && <HostCharts hostIds={hosts.map(({ id }) => id).sort()} rangeSeconds={rangeSeconds} />}
           {named.length > 1 && (
             <FleetOverview
+              key={store.metric.id}
               {...{ route, thresholds, all, rangeSeconds }}
               metric={store.metric}
               hosts={named}

@@ -1,14 +1,17 @@
 import type { JSX } from 'preact';
+import {
+  hostFilters,
+  INSTANT_STEP_MAX_SECONDS,
+  rateWindow,
+  stepFor,
+} from '@ringwatch/dashboards/internal/pages';
 import { measureExpr } from '@ringwatch/host-measures';
 import { frozen } from '../chart/chart-time.ts';
 import type { Labels } from '../chart/prometheus-api.ts';
-import { hostFilters, rateWindow } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
-import { stepFor } from '../chart/query-steps.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { TREND_METRICS } from './fleet-trend.ts';
 import { UNSTATED_INTERVAL_MS } from './host-status.ts';
-import { INSTANT_STEP_MAX_SECONDS } from './overview-queries.ts';
 
 const STEP_SECONDS = 5;
 

@@ -1,8 +1,14 @@
+import { planOverview, type OverviewPlan } from '@ringwatch/dashboards/internal/pages';
 import { expect, test } from 'vitest';
 import { fleetMetric } from './fleet-metrics.ts';
-import { groupQuery, hostFilter, spreadQueries } from './overview-queries.ts';
+import { groupLabels, groupQuery, hostFilter, spreadQueries } from './overview-queries.ts';
 
-const scope = { metric: fleetMetric('free.slots'), window: '60s', isAgentOnly: true };
+const measure = fleetMetric('free.slots');
+
+function planOf(by: readonly string[]): OverviewPlan {
+  const fleet = { hostCount: 2, importedCount: 0, isAgentOnly: true, intervalSeconds: 1 };
+  return planOverview({ ...fleet, measure, worst: 'min', rangeSeconds: 900, isFixed: false, by });
+}
 
 test('hosts are selected by the shorter of the two lists, with their ids escaped', () => {
   const all = ['a.b', 'c"|', 'd', 'e', 'f'];
@@ -17,7 +23,7 @@ test('a selection that exceeds the limit of a regular expression has no matcher'
 });
 
 test('the worst value is the minimum if low values are bad', () => {
-  expect(spreadQueries(scope, 'min').slice(1)).toMatchObject([
+  expect(spreadQueries(measure, planOf([])).slice(1)).toMatchObject([
     { expr: 'quantile(0.05, max by (instance) ({"free.slots", job="ringwatch"}))', legend: 'p5' },
     { expr: 'min(max by (instance) ({"free.slots", job="ringwatch"}))', legend: 'worst' },
   ]);
@@ -27,7 +33,7 @@ test.each([
   ['rack.row', '"rack.row"'],
   ['job', 'exported_job'],
 ])('the host label %s is %s in PromQL', (label, name) => {
-  expect(groupQuery(scope, label).expr).toBe(
+  expect(groupQuery(measure, planOf(groupLabels(label, true)), label).expr).toBe(
     `avg by (${name}) (max by (instance, ${name}) ({"free.slots", job="ringwatch"}))`,
   );
 });

@@ -1,19 +1,15 @@
-/** Aggregates a measure over the hosts, for the fleet's overview. */
+/** The lines of the fleet's overview, with the PromQL that Explore and "What changed?" use for them. */
+import { TAIL_QUANTILES, type OverviewPlan } from '@ringwatch/dashboards/internal/pages';
 import {
   literalPattern,
   measureExpr,
   promqlName,
-  type FleetOptions,
   type HostFilter,
+  type MeasureMetrics,
 } from '@ringwatch/host-measures';
 import type { Labels } from '../chart/prometheus-api.ts';
 import type { ChartQuery } from '../chart/query-lines.ts';
-import type { FleetMetric } from './fleet-metrics.ts';
 import { groupTitle } from './group-hosts.ts';
-
-export interface OverviewScope extends FleetOptions {
-  readonly metric: FleetMetric;
-}
 
 /** The palette's red. The next colour in order would be green. */
 const WORST_COLOUR = 9;
@@ -23,28 +19,33 @@ const PATTERN_LENGTH_MAX = 16_000;
 const MIXED_PATTERN_LENGTH_MAX = 8_000;
 
 /** Returns the median, the 95th percentile and the worst value over the hosts. */
-export function spreadQueries(scope: OverviewScope, worst: 'max' | 'min'): readonly ChartQuery[] {
-  const values = measureExpr(scope.metric, scope);
-  const [tail, legend] = worst === 'max' ? [0.95, 'p95'] : [0.05, 'p5'];
+export function spreadQueries(measure: MeasureMetrics, plan: OverviewPlan): readonly ChartQuery[] {
+  const { worst, stepOptions } = plan;
+  const values = measureExpr(measure, stepOptions);
   return [
     { expr: `quantile(0.5, ${values})`, legend: 'median' },
-    { expr: `quantile(${tail}, ${values})`, legend },
+    { expr: `quantile(${TAIL_QUANTILES[worst]}, ${values})`, legend: worst === 'max' ? 'p95' : 'p5' },
     { expr: `${worst}(${values})`, legend: 'worst', colour: WORST_COLOUR },
   ];
 }
 
-/** Returns the average over the hosts of each value of a host label. */
-export function groupQuery(scope: OverviewScope, label: string): ChartQuery {
+/** Returns the PromQL labels that hold a host label. */
+export function groupLabels(label: string, isAgentOnly: boolean): readonly string[] {
   const name = label === 'instance' || label === 'job' ? `exported_${label}` : label;
   // The `job` of a target keeps its name, unlike a host label in reports.
-  const hasTargetJob = label === 'job' && !scope.isAgentOnly;
-  const by = hasTargetJob ? [name, 'job'] : [name];
+  return label === 'job' && !isAgentOnly ? [name, 'job'] : [name];
+}
+
+/** Returns the average over the hosts of each value of a host label. The plan has its {@link groupLabels}. */
+export function groupQuery(measure: MeasureMetrics, plan: OverviewPlan, label: string): ChartQuery {
+  const { by, stepOptions } = plan;
+  const [name = label] = by;
   const valueOf = (labels: Labels): string | undefined => {
-    if (hasTargetJob && labels['job'] !== 'ringwatch') return labels['job'];
+    if (by.includes('job') && labels['job'] !== 'ringwatch') return labels['job'];
     return Object.hasOwn(labels, name) ? labels[name] : undefined;
   };
   return {
-    expr: `avg by (${by.map(promqlName).join(', ')}) (${measureExpr(scope.metric, { ...scope, by })})`,
+    expr: `avg by (${by.map(promqlName).join(', ')}) (${measureExpr(measure, { ...stepOptions, by })})`,
     legend: (labels) => groupTitle(label, valueOf(labels)),
   };
 }
@@ -63,6 +64,3 @@ export function hostFilter(
   if (pattern.length > (isAgentOnly ? PATTERN_LENGTH_MAX : MIXED_PATTERN_LENGTH_MAX)) return undefined;
   return { operator: isMinority ? '=~' : '!~', pattern };
 }
-
-/** With longer steps, a rate of the last two samples would skip most of each step. */
-export const INSTANT_STEP_MAX_SECONDS = 15;

@@ -2,11 +2,11 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
+import { hostFilters, rateWindow } from '@ringwatch/dashboards/internal/pages';
 import { measureExpr, MEASURES } from '@ringwatch/host-measures';
 import { backfill, pagesUntil } from '../host/backfill.ts';
 import { Chart } from '../host/chart.tsx';
 import { frozen } from '../chart/chart-time.ts';
-import { hostFilters, rateWindow } from '../chart/promql-text.ts';
 import { ColumnReader } from '../host/column-reader.ts';
 import { live, view, viewing } from '../live/live-state.ts';
 import { presentSeconds } from '../live/server-clock.ts';

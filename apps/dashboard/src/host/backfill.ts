@@ -3,6 +3,8 @@ import { getMetrics, type MetricsPage, type MetricsQuery, type StepSamples } fro
 
 /** Page limit, so that a gateway that never returns a last page is not followed forever. */
 const PAGES_MAX = 20;
+/** The shortest step that rollups serve. */
+const ROLLUP_SECONDS = 60;
 
 export interface Backfill {
   /** The gaps that the gateway reported. */
@@ -42,6 +44,10 @@ export function pagesUntil(
   end: number,
   { names = [], stepSeconds = 0 }: Partial<Pick<MetricsQuery, 'names' | 'stepSeconds'>> = {},
 ): FetchPage {
-  const query = { end: end + 0.001, names, stepSeconds };
-  return (start, signal) => getMetrics(hostId, { ...query, start }, signal);
+  // Rollups serve only whole steps.
+  const unit = stepSeconds >= ROLLUP_SECONDS ? stepSeconds : undefined;
+  const after = end + 0.001;
+  const query = { end: unit ? Math.ceil(after / unit) * unit : after, names, stepSeconds };
+  return (start, signal) =>
+    getMetrics(hostId, { ...query, start: unit ? Math.floor(start / unit) * unit : start }, signal);
 }

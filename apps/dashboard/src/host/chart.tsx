@@ -36,14 +36,16 @@ export function Chart(props: ChartProps): JSX.Element {
     [panel, reader, version, compared],
   );
   const shown = span();
+  // Without a connection nothing loads, and the banner explains that.
+  const isLoading = loading && !isCutOff(live.state.value);
   return (
     <ChartCard
       shape={{ ...panel, hosts }}
       points={points}
       span={shown}
-      loading={loading}
+      loading={isLoading}
       headline={panel.headline && { word: panel.headline.word, column: panel.headline.read(reader) }}
-      emptyText={emptyText(panel, points, shown)}
+      emptyText={isLoading ? 'Loading …' : emptyText(panel, points, shown)}
       queries={queries}
     />
   );

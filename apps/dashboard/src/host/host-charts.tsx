@@ -1,9 +1,8 @@
 /** The page of a host that has reports, with its live charts. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { rateWindow, stepFor } from '@ringwatch/dashboards/internal/pages';
 import { HostAlerts } from '../alerts/alert-marks.tsx';
-import { rateWindow } from '../chart/promql-text.ts';
-import { stepFor } from '../chart/query-steps.ts';
 import { navigate, secondsOfRange, type HostRoute } from '../route.ts';
 import { lazyPart } from '../shell/lazy-view.tsx';
 import { Chart } from './chart.tsx';

@@ -1,11 +1,11 @@
+import { rateWindow, stepFor } from '@ringwatch/dashboards/internal/pages';
 import { promqlString } from '@ringwatch/host-measures';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { hasWords } from '../alerts/active-alerts.ts';
-import { rateWindow } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
-import { refreshMsFor, shownSpan, stepFor } from '../chart/query-steps.ts';
+import { refreshMsFor, shownSpan } from '../chart/query-steps.ts';
 import { measureSelectors } from '../chart/scrape-interval.ts';
 import { usePolled } from '../chart/use-polled.ts';
 import { secondsOfRange, type HostRoute } from '../route.ts';

@@ -1,11 +1,11 @@
 /** The page of ringwatch's own metrics. */
 import { Fragment, type JSX } from 'preact';
+import { rateWindow, stepFor } from '@ringwatch/dashboards/internal/pages';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { queryInstant } from '../chart/prometheus-api.ts';
-import { rateWindow } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
-import { refreshMsFor, shownSpan, stepFor } from '../chart/query-steps.ts';
+import { refreshMsFor, shownSpan } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';

@@ -1,11 +1,10 @@
 /** Loads the history of each ranked host with range queries. */
+import { historyStep, hostFilters, type TopPlan } from '@ringwatch/dashboards/internal/pages';
 import type { Column } from '../chart/columns.ts';
 import { queryRange } from '../chart/prometheus-api.ts';
-import { hostFilters } from '../chart/promql-text.ts';
-import { columnOf, stepFor, stepsWithin, timesOf } from '../chart/query-steps.ts';
+import { columnOf, stepsWithin, timesOf } from '../chart/query-steps.ts';
 import { Problem } from '../live/rest.ts';
 import type { TimeSpan } from '../route.ts';
-import type { Ranking } from './ranking.ts';
 
 export interface Histories {
   readonly times: readonly number[];
@@ -13,23 +12,19 @@ export interface Histories {
   readonly warnings: readonly string[];
 }
 
-const POINTS_MAX = 120;
-
-export function historyStep({ start, end }: TimeSpan): number {
-  return stepFor(end - start, POINTS_MAX);
-}
-
 /** A failure becomes a warning, because the ranking is useful without its histories. */
 export async function loadHistories(
-  { query, span, hosts }: Ranking,
+  query: TopPlan,
+  hostIds: readonly string[],
+  span: TimeSpan,
   signal: AbortSignal,
 ): Promise<Histories> {
   const steps = stepsWithin(span, historyStep(span));
   const byHost = new Map<string, Column>();
   const warnings: string[] = [];
   try {
-    for (const filter of hostFilters(hosts.map(({ hostId }) => hostId))) {
-      const result = await queryRange(query.history(filter), steps, hosts.length, signal);
+    for (const filter of hostFilters(hostIds)) {
+      const result = await queryRange(query.history(filter), steps, hostIds.length, signal);
       for (const { metric, values } of result.series)
         byHost.set(metric['instance'] ?? '', columnOf(values, steps));
       warnings.push(...result.warnings);

@@ -1,12 +1,13 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
+import type { TopFunction, TopSource } from '@ringwatch/dashboards/internal/pages';
 import { MEASURES } from '@ringwatch/host-measures';
 import { ChoiceField } from '../chart/choice-field.tsx';
 import { TextField, type DraftProps } from '../chart/text-field.tsx';
 import { QueryField } from '../explore/query-field.tsx';
 import { useMetricNames } from '../fleet/use-metric-names.ts';
 import { navigate, type TopRoute } from '../route.ts';
-import { FUNCTION_TITLES, type TopFunction, type TopSource } from './top-params.ts';
+import { FUNCTION_TITLES } from './top-params.ts';
 
 const K_CHOICES = ['5', '10', '20', '50', '100'].map((k) => [k, k] as const);
 const SOURCE_CHOICES = [

@@ -1,4 +1,5 @@
 /** The URL parameters of the Top page, apart from its time range. */
+import type { TopFunction, TopSource } from '@ringwatch/dashboards/internal/pages';
 
 export const FUNCTION_TITLES = {
   avg: 'Average',
@@ -7,15 +8,7 @@ export const FUNCTION_TITLES = {
   last: 'Last value',
   rate: 'Rate',
   p95: '95th percentile',
-} as const;
-
-export type TopFunction = keyof typeof FUNCTION_TITLES;
-
-/** The quantity that hosts are ranked by: a built-in measure's id, a selector, or a PromQL expression. */
-export interface TopSource {
-  readonly kind: 'measure' | 'metric' | 'expr';
-  readonly text: string;
-}
+} as const satisfies Record<TopFunction, string>;
 
 export interface TopParams {
   readonly source: TopSource;

@@ -14,12 +14,15 @@ import { FUNCTION_TITLES } from './top-params.ts';
 
 export interface TopTableProps {
   readonly ranking: Ranking;
-  readonly histories: Histories;
+  readonly histories: Histories | undefined;
+  /** True while a missing history may still arrive. */
+  readonly isLoading: boolean;
   /** The time range of the links to the hosts. */
   readonly link: { readonly frozen: TimeSpan | undefined; readonly range: Range };
 }
 
-export function TopTable({ ranking, histories: { times, byHost }, link }: TopTableProps): JSX.Element {
+export function TopTable({ ranking, histories, isLoading, link }: TopTableProps): JSX.Element {
+  const { times = [], byHost = new Map<string, Column>() } = histories ?? {};
   const { unit, function: reducer } = ranking.query;
   const values = [...byHost.values()].flat().filter((value) => value !== null);
   const ends = axisEnds(Math.min(0, ...values), Math.max(0, ...values), 'number');
@@ -73,7 +76,7 @@ export function TopTable({ ranking, histories: { times, byHost }, link }: TopTab
                   {onset ? (
                     <Since onset={onset} times={times} unit={unit} />
                   ) : (
-                    <span class="muted">No history yet</span>
+                    <span class="muted">{isLoading ? 'Loading …' : 'No history yet'}</span>
                   )}
                 </td>
               </tr>

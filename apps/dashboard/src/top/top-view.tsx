@@ -1,21 +1,22 @@
 /** The page that ranks hosts, and shows since when each has had its value. */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { historyStep, hostFilters, stepFor } from '@ringwatch/dashboards/internal/pages';
 import { PausedBar } from '../chart/paused-bar.tsx';
+import { Progress } from '../chart/progress.tsx';
 import type { Labels } from '../chart/prometheus-api.ts';
-import { hostFilters } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
-import { refreshMsFor, shownSpan, stepFor } from '../chart/query-steps.ts';
+import { refreshMsFor, shownSpan } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { QueryError } from '../explore/query-error.tsx';
 import { formatTime } from '../format/instant.ts';
-import { hasEnded } from '../live/server-clock.ts';
+import { hasEnded, untilPresent } from '../live/server-clock.ts';
 import { secondsOfRange, type TimeSpan, type TopRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
-import { historyStep, loadHistories } from './histories.ts';
+import { loadHistories } from './histories.ts';
 import { loadRanking, type Ranking } from './ranking.ts';
 import { TopControls } from './top-controls.tsx';
 import { topQueryOf } from './top-query.ts';
@@ -31,31 +32,34 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
   const { frozen, range, k, source } = route;
   const span = (): TimeSpan => shownSpan(route);
   const query = topQueryOf(route, historyStep(span()), isLarge);
-  const polled = usePolled(
-    JSON.stringify([query?.parameters, k, frozen ?? range]),
-    async (signal) => {
-      if (query === undefined) return undefined;
-      const ranking = await loadRanking(query, k, span(), signal);
-      return { ranking, histories: await loadHistories(ranking, signal) };
-    },
-    hasEnded(frozen) ? undefined : refreshMsFor(stepFor(secondsOfRange(range))),
-  );
+  const key = JSON.stringify([query?.parameters, k, frozen ?? range]);
+  const refreshMs = hasEnded(frozen) ? undefined : refreshMsFor(stepFor(secondsOfRange(range)));
+  const polled = usePolled(key, async (signal) => query && loadRanking(query, k, span(), signal), refreshMs);
   const { value, problem, loading, atMs } = polled;
+  // The histories have their own poll, so that they delay neither the table nor the chart.
+  const hostIds = loading ? [] : (value?.hosts ?? []).map(({ hostId }) => hostId).sort();
+  const histories = usePolled(
+    JSON.stringify([key, hostIds]),
+    async (signal) => query && loadHistories(query, hostIds, untilPresent(span()), signal),
+    refreshMs,
+  );
+  const isBusy = loading || histories.loading;
   useLayoutEffect(() => {
     if (problem?.status === OVER_LIMIT) setLarge(true);
   }, [problem]);
-  const warnings = value ? [...value.ranking.warnings, ...value.histories.warnings] : [];
+  const warnings = [...(value?.warnings ?? []), ...(histories.value?.warnings ?? [])];
   return (
-    <main class="page" aria-busy={loading}>
+    <main class="page" aria-busy={isBusy}>
       <div class="page-head range-head">
         <div class="host-title">
           <h1>Top hosts</h1>
           {value && (
             <span class="muted">
-              {value.ranking.hosts.length} of {value.ranking.total}
+              {value.hosts.length} of {value.total}
               {!frozen && `, updated ${formatTime(atMs / 1_000)}`}
             </span>
           )}
+          {isBusy && <Progress />}
         </div>
         <RangeControls range={range} />
       </div>
@@ -68,12 +72,12 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
       )}
       {query === undefined && <p class="muted">Choose or enter the quantity to rank the hosts by.</p>}
       {query && loading && !value && <p class="muted">Ranking the hosts …</p>}
-      {value?.ranking.hosts.length === 0 && <p class="muted">No host has a value in this range.</p>}
-      {value && value.ranking.hosts.length > 0 && (
+      {value?.hosts.length === 0 && <p class="muted">No host has a value in this range.</p>}
+      {value && value.hosts.length > 0 && (
         <>
-          <TopTable {...value} link={{ frozen, range }} />
+          <TopTable ranking={value} histories={histories.value} isLoading={isBusy} link={{ frozen, range }} />
           <h2 class="visually-hidden">Chart</h2>
-          <TopChart ranking={value.ranking} />
+          <TopChart ranking={value} rangeSeconds={secondsOfRange(range)} />
         </>
       )}
       <PausedBar counts={false} />
@@ -81,8 +85,13 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
   );
 }
 
+interface TopChartProps {
+  readonly ranking: Ranking;
+  readonly rangeSeconds: number;
+}
+
 /** The histories of the first hosts. Dragging over the chart ranks the hosts for the selected range. */
-function TopChart({ ranking: { query, hosts, span } }: { readonly ranking: Ranking }): JSX.Element {
+function TopChart({ ranking: { query, hosts }, rangeSeconds }: TopChartProps): JSX.Element {
   // The order by id keeps the query, and the colours, when only the ranks change.
   const hostIds = hosts
     .slice(0, CHART_HOSTS_MAX)
@@ -96,7 +105,7 @@ function TopChart({ ranking: { query, hosts, span } }: { readonly ranking: Ranki
       note={hostIds.length < hosts.length ? `first ${hostIds.length} hosts` : undefined}
       unit={query.unit}
       height={CHART_HEIGHT}
-      rangeSeconds={span.end - span.start}
+      rangeSeconds={rangeSeconds}
       queries={hostFilters(hostIds).map((filter) => ({ expr: query.history(filter), legend }))}
     />
   );

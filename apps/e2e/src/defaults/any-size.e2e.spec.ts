@@ -18,6 +18,8 @@ const SUITES = [
   { name: 'the manual', tags: [], load: () => import('./manual.suite.ts') },
   { name: 'rules', tags: [], load: () => import('./rules.suite.ts') },
   { name: 'OTLP resources', tags: [], load: () => import('./otlp-resources.suite.ts') },
+  // This suite is last, because the deletion of its many offline hosts delays `HostOffline` for a minute.
+  { name: 'long ranges', tags: PAGE, load: () => import('./page-long-ranges.suite.ts') },
 ];
 
 describeSuites(SUITES, IS_FULL ? [] : ['--single']);

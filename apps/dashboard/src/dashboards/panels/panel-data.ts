@@ -16,6 +16,7 @@ import {
   type Scope,
   type Timing,
 } from '@ringwatch/dashboards';
+import { stepFor } from '@ringwatch/dashboards/internal/pages';
 import {
   isPartial,
   queryInstant,
@@ -23,7 +24,7 @@ import {
   type QueryResult,
   type Steps,
 } from '../../chart/prometheus-api.ts';
-import { lastSeconds, refreshMsFor, stepFor, stepsWithin } from '../../chart/query-steps.ts';
+import { lastSeconds, refreshMsFor, stepsWithin } from '../../chart/query-steps.ts';
 import { measureQueries } from '../../chart/scrape-interval.ts';
 import { settleAll, warningsOf } from '../../chart/settled-queries.ts';
 import { usePolled, type Polled } from '../../chart/use-polled.ts';
