@@ -49,7 +49,7 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
   }, [problem]);
   const warnings = [...(value?.warnings ?? []), ...(histories.value?.warnings ?? [])];
   return (
-    <main class="page" aria-busy={isBusy}>
+    <main class="page" aria-busy={loading}>
       <div class="page-head range-head">
         <div class="host-title">
           <h1>Top hosts</h1>

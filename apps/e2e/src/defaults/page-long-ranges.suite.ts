@@ -115,6 +115,7 @@ test('slow sparklines delay neither the ranking nor the chart, and another range
   await expect.poll(() => page.locator('.legend .label').allTextContents(), WAIT).toEqual(['day-0']);
   await waitForSeconds(page.locator('.page-head'));
   expect(await page.locator('.top-table tbody .since').textContent()).toBe('Loading …');
+  expect(await page.locator('main').getAttribute('aria-busy')).toBe('false');
   await chooseHour();
   await expect.poll(() => outcomesOf('endless-history'), WAIT).toEqual(['cancelled']);
 });

@@ -96,7 +96,7 @@ test('Top names the worst host, its gain in rank and the time of its change', as
   await expect.poll(() => cells('host'), WAIT).toEqual(['db-7', FORMULA_HOST, 'db-28']);
   expect(await cells('value')).toEqual(['3.25', '2.90', '2.80']);
   expect(await cells('change')).toEqual(['▲ 10', '▼ 1', '▼ 1']);
-  await page.locator('main[aria-busy="false"]').waitFor(WAIT);
+  await expect.poll(() => cells('since'), WAIT).not.toContain('Loading …');
   const [hot, steady] = await cells('since');
   expect(hot).toContain(`${new Date(ONSET * 1_000).toTimeString().slice(0, 8)} from 0.70 to 16`);
   expect(steady).toContain('Steady since');
