@@ -45,16 +45,19 @@ export interface Moved {
 }
 
 type Outcome = 'moved' | 'staying' | 'passed-over';
+type Identity = NonNullable<HostStorage['identity']>;
 type SettledHost = Pick<MoveHostOptions, 'settled'> & Pick<HostStorage, 'retention'>;
 
 /** The Redis of `--to`. */
 interface Destination {
-  readonly identity: string;
-  readonly deletions: SourceDeletions;
+  readonly identity: Identity;
+  readonly deletions: Pick<SourceDeletions, 'checkIdentity'>;
 }
 
 const PAGE = 1_000;
 const SETTLED_POLL_MS = 1_000;
+/** Brokers notice a restart or a failover of Redis within this many polls. */
+const RESTART_POLLS_MAX = 30;
 const PROGRESS_EVERY = 100;
 /** Moved hosts leave the source in batches, because each batch waits for the destination's replicas. */
 const DELETE_EVERY_MS = 20_000;
@@ -75,8 +78,8 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
     await Promise.all([from.ready(), to.ready()]);
     const identity = await to.identity();
     const deletions = new SourceDeletions(to, identity);
-    const destination = { identity: textOf(identity), deletions };
-    if (textOf(await from.identity()) === destination.identity)
+    const destination = { identity, deletions };
+    if (textOf(await from.identity()) === textOf(identity))
       throw new Failure('--from and --to are the same Redis', EXIT.usage);
     const settings = await broker.settings();
     await checkOwnClock(broker, 'move the hosts');
@@ -191,25 +194,34 @@ async function* settledHosts(
  * Waits until the brokers have stopped writing the host's reports to its previous storage cluster.
  * @returns the settled log position, or the name of another storage cluster if the host is routed there.
  */
-async function settledIn(
+export async function settledIn(
   destination: Destination,
   hostId: string,
-  { broker, cluster, onProgress }: MoveOptions,
+  {
+    broker,
+    cluster,
+    onProgress,
+  }: Pick<MoveOptions, 'cluster' | 'onProgress'> & { broker: Pick<BrokerApi, 'storageOf'> },
 ): Promise<SettledHost | string> {
   for (let polls = 0; ; polls++) {
     const places = await broker.storageOf(hostId);
     if (places.cluster !== cluster) return places.cluster;
-    if (places.identity !== null && textOf(places.identity) !== destination.identity) {
-      await destination.deletions.checkIdentity();
+    const { identity, settled } = places;
+    const isOther = identity !== null && textOf(identity) !== textOf(destination.identity);
+    if (isOther) await destination.deletions.checkIdentity();
+    if (isOther && (identity.data !== destination.identity.data || polls >= RESTART_POLLS_MAX)) {
       const detail = `--to is not the Redis of ${cluster}: check its server, database and prefix`;
       throw new Failure(detail, EXIT.usage);
     }
-    if (places.identity !== null && places.settled !== null) return { ...places, settled: places.settled };
-    if (polls === 0) onProgress('waiting for the brokers to pack reports from before the route change');
+    if (!isOther && identity !== null && settled !== null) return { ...places, settled };
+    const awaited = isOther
+      ? 'notice the restart of the destination'
+      : 'pack reports from before the route change';
+    if (polls === 0) onProgress(`waiting for the brokers to ${awaited}`);
     await delay(SETTLED_POLL_MS);
   }
 }
 
-function textOf({ server, data }: NonNullable<HostStorage['identity']>): string {
+function textOf({ server, data }: Identity): string {
   return `${server} ${data}`;
 }
