@@ -47,6 +47,24 @@ export class Sum {
     this.#high = high;
   }
 
+  /** Hot path. Gives the same bits as {@link add} for each value from `from` to `to - 1`. @internal */
+  addAll(values: Float64Array, from: number, to: number): void {
+    let high = this.#high;
+    let low = this.#low;
+    for (let i = from; i < to; i++) {
+      const term = values[i] as number;
+      const sum = high + term;
+      low += roundingError(high, term, sum);
+      high = sum;
+    }
+    if (this.#scale !== 1 || !Number.isFinite(high)) {
+      for (let i = from; i < to; i++) this.add(values[i] as number);
+      return;
+    }
+    this.#high = high;
+    this.#low = low;
+  }
+
   addParts({ high, low, scale }: SumParts): void {
     this.add(high, scale);
     this.add(low, scale);

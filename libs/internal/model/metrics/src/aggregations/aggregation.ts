@@ -7,6 +7,8 @@ import type { Rollup } from '../summary/rollup.ts';
 /** The aggregation state of one metric. */
 export interface Aggregation {
   add(value: number): void;
+  /** A faster form of {@link add} for `values[from]` to `values[to - 1]`, of which none is NaN. */
+  addAll?(values: Float64Array, from: number, to: number): void;
   /** Adds a rollup. The series' kind must support this aggregation; see `summarisedAs`. */
   join(rollup: Rollup): void;
   /** Returns the result of the step, or NaN if it had no values, and starts the next step. */

@@ -12,6 +12,11 @@ export class Average implements Aggregation {
     this.#count++;
   }
 
+  addAll(values: Float64Array, from: number, to: number): void {
+    this.#sum.addAll(values, from, to);
+    this.#count += to - from;
+  }
+
   join(rollup: Rollup): void {
     this.#sum.add(rollup.sum, rollup.sumScale);
     this.#count += rollup.count;

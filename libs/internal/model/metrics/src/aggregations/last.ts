@@ -9,6 +9,10 @@ export class Last implements Aggregation {
     this.#last = value;
   }
 
+  addAll(values: Float64Array, _from: number, to: number): void {
+    this.#last = values[to - 1] as number;
+  }
+
   join(rollup: Rollup): void {
     this.#last = rollup.last;
   }

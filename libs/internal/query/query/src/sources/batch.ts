@@ -11,6 +11,11 @@ export type TimeUnit = 'ms' | 's';
 /** The key of the series that has a sample for each report: its interval in milliseconds, or 0. */
 export const REPORTS_KEY = '';
 
+/** Fewer timestamps are cheaper to compare again than to remember. */
+const SHARED_ROWS_MIN = 64;
+/** The series of a host share their array of timestamps, so it is checked once. */
+const distinctTimes = new WeakSet<Float64Array>();
+
 export interface BatchHost extends Pick<ScannedHost, 'hostId' | 'skipsReports'> {
   /** Set in the batch that has {@link REPORTS_KEY}. */
   readonly latest?: Pick<ScannedHost, 'newest' | 'intervalMs' | 'latestUp' | 'arrivedMs'>;
@@ -100,7 +105,7 @@ export function alignValues(series: Series | undefined, times: Float64Array): Fl
 
 /** Drops absent values, and keeps the first value of each timestamp. */
 export function presentSamples(allTimestamps: Float64Array, allValues: Float64Array): Omit<Series, 'labels'> {
-  if (!hasAbsent(allValues) && !hasRepeats(allTimestamps))
+  if (!allValues.includes(Number.NaN) && !hasRepeats(allTimestamps))
     return { timestamps: allTimestamps, values: allValues };
   const timestamps = new Float64Array(allValues.length);
   const values = new Float64Array(allValues.length);
@@ -113,12 +118,9 @@ export function presentSamples(allTimestamps: Float64Array, allValues: Float64Ar
   return { timestamps: timestamps.slice(0, count), values: values.slice(0, count) };
 }
 
-function hasAbsent(values: Float64Array): boolean {
-  for (let row = 0; row < values.length; row++) if (Number.isNaN(values[row])) return true;
-  return false;
-}
-
 function hasRepeats(timestamps: Float64Array): boolean {
+  if (distinctTimes.has(timestamps)) return false;
   for (let row = 1; row < timestamps.length; row++) if (timestamps[row] === timestamps[row - 1]) return true;
+  if (timestamps.length >= SHARED_ROWS_MIN) distinctTimes.add(timestamps);
   return false;
 }

@@ -97,6 +97,16 @@ async function findBaselines(context: QueryContext, query: StepQuery, all: First
   }
 }
 
+/** Returns the first row from `from` on whose time is not before `time`. Its cost follows the distance. */
+function firstFrom(times: Float64Array, from: number, time: number): number {
+  let low = from;
+  let stride = 1;
+  for (; (times[low + stride - 1] ?? Infinity) < time; stride *= 2) low += stride;
+  for (stride >>= 1; stride > 0; stride >>= 1)
+    if ((times[low + stride - 1] ?? Infinity) < time) low += stride;
+  return low;
+}
+
 /** The state of one series. Its data must arrive in time order. */
 class SeriesSteps {
   readonly #name: AggregationName;
@@ -120,11 +130,15 @@ class SeriesSteps {
 
   /** Hot path. */
   addSamples(times: Float64Array, values: Float64Array): void {
-    for (let row = 0; row < times.length; row++) {
-      const value = values[row] as number;
-      if (Number.isNaN(value)) continue;
-      if ((times[row] as number) >= this.#boundary) this.#advance(times[row] as number, value);
-      this.#aggregation.add(value);
+    const hasAbsent = values.includes(Number.NaN);
+    for (let from = 0, to = 1; from < times.length; from = to++) {
+      const first = values[from] as number;
+      if (Number.isNaN(first)) continue;
+      if ((times[from] as number) >= this.#boundary) this.#advance(times[from] as number, first);
+      const aggregation = this.#aggregation;
+      if (!hasAbsent) to = firstFrom(times, to, this.#boundary);
+      if (aggregation.addAll !== undefined) aggregation.addAll(values, from, to);
+      else for (let row = from; row < to; row++) aggregation.add(values[row] as number);
     }
   }
 
