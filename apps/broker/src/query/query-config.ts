@@ -29,7 +29,7 @@ export const queryConfig = z.object({
   ),
   queryConcurrencyMax: limit(
     DEFAULTS.concurrencyMax,
-    'Large queries that run at once; small queries never wait for them',
+    'Large queries that run at once; small queries and rules never wait for them',
   ),
   queryResultCacheBytes: cacheBytes(64 * MIB, 'PromQL range query results'),
   queryChunkCacheBytes: cacheBytes(128 * MIB, 'chunks that were read from Redis'),

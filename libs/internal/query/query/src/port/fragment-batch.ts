@@ -20,7 +20,13 @@ export interface StoredQuery extends Pick<EvaluateOptions, 'time'> {
   readonly scope: readonly string[] | undefined;
 }
 
-export interface FragmentRequest extends StoredQuery, Fragment {
+/** A part of a query that another broker runs. */
+export interface RulePart {
+  /** True if the query is a rule, whose parts wait for no other query either. */
+  readonly isRule?: boolean | undefined;
+}
+
+export interface FragmentRequest extends StoredQuery, Fragment, RulePart {
   /** The coordinator's setting and limit, which may differ from the replica's. */
   readonly hasAliases: boolean;
   readonly stepsMax: number;

@@ -5,6 +5,7 @@ import type { Matcher } from '@ringwatch/promql';
 import type { TimeSpan } from '@ringwatch/series-index';
 import type { HostIds } from '../model/selector-hosts.ts';
 import type { BatchCompleteness } from './batch-completeness.ts';
+import type { RulePart } from './fragment-batch.ts';
 
 /** The last series of a page. */
 export type SeriesCursor = Pick<SeriesId, 'hostId' | 'origin' | 'key'>;
@@ -14,7 +15,7 @@ export type ListingKind =
   | { readonly of: 'values'; readonly name: string };
 
 /** It also has the optional fields of a `SeriesRequest`, which the port passes on unread. */
-export interface SealedRequest extends TimeSpan {
+export interface SealedRequest extends TimeSpan, RulePart {
   readonly matchers: readonly Matcher[];
   readonly scope: readonly string[] | undefined;
   readonly hostIds: HostIds;

@@ -27,9 +27,11 @@ export class QueryScheduler {
   /** The large queries that wait for a slot, oldest first. */
   readonly #waiting = new Set<() => void>();
 
+  /** @param isUrgent its large queries precede those of other schedulers, but yield to small queries. */
   constructor(
     slots: number,
     private readonly pacer: Pacer,
+    private readonly isUrgent = false,
   ) {
     this.#freeSlots = slots;
   }
@@ -48,7 +50,8 @@ export class QueryScheduler {
       checkpoint: (work: number): Promise<void> | undefined => {
         check();
         ticket.work += work;
-        if (ticket.work <= SMALL_WORK_MAX || hasSlot) return this.pacer.pause(ticket.work)?.then(check);
+        const rank = this.isUrgent ? Math.min(ticket.work, SMALL_WORK_MAX) : ticket.work;
+        if (ticket.work <= SMALL_WORK_MAX || hasSlot) return this.pacer.pause(rank)?.then(check);
         slot ??= new Promise((resolve) => {
           wake = resolve;
           signal.addEventListener('abort', () => resolve(), { once: true });

@@ -32,6 +32,7 @@ export interface SourceContextOptions {
   readonly nowMs?: () => number;
   readonly hasAliases?: boolean | undefined;
   readonly remotePartitions?: readonly number[] | undefined;
+  readonly isRule?: boolean | undefined;
   /** Called with the description of each gap that corrupt data causes. */
   readonly onCorrupt?: ((detail: string) => void) | undefined;
   /** Restricts all reads to these partitions. */
@@ -49,6 +50,7 @@ export class SourceContext {
   readonly hasAliases: boolean;
   /** The partitions that other brokers evaluate. Empty if push-down is off. */
   readonly remotePartitions: readonly number[];
+  readonly isRule: boolean;
   /** The highest staleness of any batch. */
   stalenessMs = 0;
   readonly #gaps = new MissingParts();
@@ -64,6 +66,7 @@ export class SourceContext {
     this.nowMs = options.nowMs ?? Date.now;
     this.hasAliases = options.hasAliases ?? false;
     this.remotePartitions = options.remotePartitions ?? [];
+    this.isRule = options.isRule ?? false;
   }
 
   /** A context with other options, and with its own counts and gaps. */

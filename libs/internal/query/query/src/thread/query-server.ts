@@ -1,6 +1,7 @@
 /** The query thread's side of the protocol: runs queries, and reads partitions through the main thread. */
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { ResultCache } from '../consumers/cache/result-cache.ts';
+import type { RulePart } from '../port/fragment-batch.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../port/partition-reader.ts';
 import { Pacer } from '../runtime/pacer.ts';
 import { QueryScheduler, SMALL_WORK_MAX } from '../runtime/query-scheduler.ts';
@@ -43,9 +44,11 @@ export class QueryServer {
   /** Undefined if the head is off. */
   readonly head: Head | undefined;
   readonly #blocks: BlockSource | undefined;
-  readonly #scheduler: QueryScheduler;
-  /** A query keeps its slot while it waits for its parts, so sharing slots with them could deadlock. */
-  readonly #partScheduler: QueryScheduler;
+  /**
+   * Each lane has its own slots. Rules never wait for other queries. A query keeps its slot while it waits
+   * for its parts, so sharing slots with them could deadlock.
+   */
+  readonly #lanes: Record<'queries' | 'rules', Record<'whole' | 'part', QueryScheduler>>;
   readonly #running = new Map<number, AbortController>();
   /** By read. */
   readonly #pending = new Map<number, PendingBatch>();
@@ -64,8 +67,11 @@ export class QueryServer {
     this.#blocks = hasBlocks ? new BlockSource() : undefined;
     this.#resultCache = resultCacheBytes > 0 ? new ResultCache(resultCacheBytes, clock) : undefined;
     const pacer = new Pacer({ clock, defer: setImmediate, sliceMs: SLICE_MS });
-    this.#scheduler = new QueryScheduler(settings.limits.concurrencyMax, pacer);
-    this.#partScheduler = new QueryScheduler(settings.limits.concurrencyMax, pacer);
+    const createLanes = (isUrgent: boolean): Record<'whole' | 'part', QueryScheduler> => ({
+      whole: new QueryScheduler(settings.limits.concurrencyMax, pacer, isUrgent),
+      part: new QueryScheduler(settings.limits.concurrencyMax, pacer, isUrgent),
+    });
+    this.#lanes = { queries: createLanes(false), rules: createLanes(true) };
     if (headBytes > 0)
       this.head = new Head({
         bytesMax: headBytes,
@@ -132,8 +138,9 @@ export class QueryServer {
   }: Extract<ToQueryThread, { type: 'run' }>): Promise<void> {
     const controller = new AbortController();
     const { signal } = controller;
-    const scheduler = isQueryPart(kind) ? this.#partScheduler : this.#scheduler;
-    const ticket = scheduler.admit(signal);
+    const isRule = kind === 'rule' || (isQueryPart(kind) && (request as RulePart).isRule === true);
+    const ticket =
+      this.#lanes[isRule ? 'rules' : 'queries'][isQueryPart(kind) ? 'part' : 'whole'].admit(signal);
     const reader: PartitionReader = {
       read: (what, context) =>
         this.#read(query, kind === 'sealed' ? { ...what, isAssigned: true } : what, context),
@@ -159,6 +166,7 @@ export class QueryServer {
         nowMs: () => head?.nowMs || Date.now(),
         hasAliases,
         remotePartitions,
+        isRule,
         onCorrupt: (detail) => this.port.postMessage({ type: 'corrupt', detail }),
       });
       await context.checkpoint(0);
@@ -255,7 +263,7 @@ export class QueryServer {
   }
 }
 
-/** Starts the query again with the next sources whenever a source loses its claim. */
+/** Starts the query again: with the next sources after a lost claim, or without condensed samples. */
 async function runWithFallbacks(
   run: (context: QueryContext) => Promise<object>,
   context: QueryContext,

@@ -65,6 +65,18 @@ test('large queries wait for a slot, and a small query passes them', async () =>
   await vi.waitFor(() => expect(far()).toHaveLength(3), { timeout: 10_000 });
 });
 
+test('a large rule runs while queries hold all slots', async () => {
+  const { reads, reader } = endlessReader();
+  const thread = new QueryBench().thread({ concurrencyMax: 1 }, reader);
+  const far = () => reads.filter(({ batches }) => batches > 200);
+  for (let i = 0; i < 2; i++) ask(thread, { expression: 'a' }).catch(() => undefined);
+  await vi.waitFor(() => expect(far()).toHaveLength(1), { timeout: 10_000 });
+  const rule = { expression: 'a', timeMs: 0, samplesMax: 1, templates: [], allowsQueries: false };
+  thread.run('rule', rule, new AbortController().signal).catch(() => undefined);
+  await vi.waitFor(() => expect(far()).toHaveLength(2), { timeout: 10_000 });
+  expect(far()[1]).toBe(reads[2]);
+});
+
 test('a crash fails the running queries, and the next query starts a new thread', async () => {
   const { reads, reader } = endlessReader();
   const thread = new QueryBench().thread({}, reader);

@@ -53,6 +53,7 @@ export class FragmentCaller {
       bytesMax: context.isLarge ? largeBytes : Math.min(largeBytes, SMALL_RESULT_BYTES_MAX),
       needsOwners: this.owners !== undefined,
       explain: context.profile !== undefined,
+      isRule: context.isRule,
       allowsStale: true,
     };
     let outcome = await this.#call(request, hostIds);

@@ -68,7 +68,14 @@ export class PeerBlockSource implements Source {
   #createRequest({ context, request }: SourceRead<SeriesRequest>, { hostIds }: Slice): SealedRequest {
     const { summaries: _summaries, ...selection } = request;
     const explain = context.profile !== undefined;
-    return { ...selection, hostIds, explain, pageBytes: this.pageBytes, allowsStale: true };
+    return {
+      ...selection,
+      hostIds,
+      explain,
+      isRule: context.isRule,
+      pageBytes: this.pageBytes,
+      allowsStale: true,
+    };
   }
 
   /** Returns a page for each broker that has blocks of the partitions. A scan reports unreachable ones. */
