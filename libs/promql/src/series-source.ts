@@ -20,6 +20,11 @@ export interface Series {
    * The source has applied `SelectRequest.reduction`: the samples are its results, at the ends of the ranges.
    */
   readonly isReduced?: true;
+  /**
+   * Only for `SeriesSource.selectTables`: the samples are condensed for `SelectRequest.reduction`, and this
+   * has the number of original samples up to each of them.
+   */
+  readonly counts?: Float64Array | undefined;
 }
 
 export interface SelectRequest {

@@ -90,9 +90,9 @@ class SingleSeries implements SeriesTable {
   readonly hasLabelSets = true;
   #labels = NO_LABELS;
 
-  hold({ labels, timestamps, values }: Series): this {
+  hold({ labels, timestamps, values, counts }: Series): this {
     this.#labels = labels;
-    this.samples.replace(timestamps, values);
+    this.samples.replace(timestamps, values, counts);
     return this;
   }
 

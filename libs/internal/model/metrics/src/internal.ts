@@ -33,6 +33,7 @@ export {
   type ExporterAlias,
 } from './exporter-aliases.ts';
 export {
+  addGaugeValue,
   addImportedSample,
   addRollup,
   levelOf,

@@ -30,6 +30,7 @@ inline void ReadXor(Reader& from, double* values, u32 count) {
     }
     Store(values + i, value);
   }
+  bits.Finish();
 }
 
 inline void ReadFloats(Reader& from, u32 kind, double* values, u32 count) {
@@ -40,18 +41,21 @@ inline void ReadFloats(Reader& from, u32 kind, double* values, u32 count) {
     return;
   }
   for (u32 i = 0; i < count; i++) values[i] = Load<double>(from.bytes + from.at + i * 8);
+  from.at += count * 8;
 }
 
-inline void ReadSteps(Reader& from, double* integers, u32 count) {
+// Calls `visit(integer, from, to)` for each run of equal integers.
+template <typename Visit>
+inline void ReadSteps(Reader& from, u32 count, Visit visit) {
   double integer = 0;
   u32 row = 0;
   for (double rows = from.Varint(); rows != 0; rows = from.Varint()) {
     const u32 end = static_cast<u32>(Min<double>(row + rows, count));
-    Fill(integers, row, end, integer);
+    visit(integer, row, end);
     row = end;
     integer += from.Signed();
   }
-  Fill(integers, row, count, integer);
+  visit(integer, row, count);
 }
 
 // Turns residuals into integers.
@@ -83,25 +87,39 @@ inline void ReadCoded(Reader& from, double* integers, u32 count) {
   integers[0] = 0;
 }
 
-inline void ReadIntegers(Reader& from, u32 head, double* values, u32 count) {
-  const double first = from.Signed();
-  const double scale = kPowersOfTen[(head >> 2) & 0xf];
-  double factor;
-  if ((head & 3) == kLine) {
-    factor = (head & kHasFactor) != 0 ? from.Signed() : 0;
-    if (factor == 0) return Fill(values, 0, count, first / scale);
-    for (u32 i = 0; i < count; i++) values[i] = static_cast<i32>(i);
-  } else {
-    factor = (head & kHasFactor) != 0 ? from.Varint() : 1;
-    if ((head & 3) == kSteps) ReadSteps(from, values, count);
-    else ReadCoded(from, values, count);
+// Turns the integers of a column into its values. A factor of 0 means that the column is constant.
+struct Scaling {
+  double first, factor, scale;
+
+  static Scaling Read(Reader& from, u32 head) {
+    const double first = from.Signed();
+    const double scale = kPowersOfTen[(head >> 2) & 0xf];
+    if ((head & 3) == kLine) return {first, (head & kHasFactor) != 0 ? from.Signed() : 0, scale};
+    return {first, (head & kHasFactor) != 0 ? from.Varint() : 1, scale};
   }
+
+  template <typename T>
+  T operator()(T integer) const {
+    return (first + integer * factor) / scale;
+  }
+};
+
+inline void ReadIntegers(Reader& from, u32 head, double* values, u32 count) {
+  const Scaling scaling = Scaling::Read(from, head);
+  if ((head & 3) == kSteps)
+    return ReadSteps(from, count,
+                     [&](double integer, u32 row, u32 end) { Fill(values, row, end, scaling(integer)); });
+  if ((head & 3) == kCoded) ReadCoded(from, values, count);
+  else if (scaling.factor == 0) return Fill(values, 0, count, scaling(0.0));
+  else
+    for (u32 i = 0; i < count; i++) values[i] = static_cast<i32>(i);
   u32 i = 0;
-  for (; i + 1 < count; i += 2) Store(values + i, (first + Load<f64x2>(values + i) * factor) / scale);
-  if (i < count) values[i] = (first + values[i] * factor) / scale;
+  for (; i + 1 < count; i += 2) Store(values + i, scaling(Load<f64x2>(values + i)));
+  if (i < count) values[i] = scaling(values[i]);
 }
 
-// Decodes `rows` values of a column that is not a copy; absent values are NaN. `rows` is at least 1.
+// Decodes `rows` values of a column that is not a copy, and moves past it. Absent values are NaN, and `rows` is
+// at least 1.
 inline void Read(Reader& from, u32 head, double* values, u32 rows) {
   const u8* const bitmap = from.bytes + from.at;
   u32 count = rows;

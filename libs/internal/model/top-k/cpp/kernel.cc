@@ -2,6 +2,7 @@
 //
 // A table is a column of timestamps and `columns` columns of values, each `stride` doubles long.
 #include "chunk.h"
+#include "condense.h"
 #include "decimal.h"
 #include "group.h"
 #include "heap.h"
@@ -31,7 +32,7 @@ window::Series WithoutAbsent(const window::Series& series, double* scratch) {
     values[count] = series.values[i];
     count += !IsNaN(series.values[i]);
   }
-  return {scratch, values, count};
+  return {scratch, values, count, nullptr};
 }
 
 }  // namespace
@@ -89,6 +90,28 @@ EXPORT i32 finishTimes(double* times, u32 rows, bool to_milliseconds) {
   return is_ascending;
 }
 
+// Decodes slices of the chunks of a history block. See part::Read.
+EXPORT i32 readPart(const u8* bytes, u32 length, const part::Slice* slices, u32 count, u32 width, u32 wanted,
+                    double* columns, u32 rows) {
+  return part::Read({bytes, length}, slices, count, width, wanted, columns, rows);
+}
+
+// Condenses such slices. Returns the number of kept rows, or -1 if the caller must decode the slices.
+EXPORT i32 condensePart(const u8* bytes, u32 length, const part::Slice* slices, u32 count, u32 mode,
+                        const u32* ends, u32* kept_rows, double* kept_values) {
+  condense::Condenser condenser(static_cast<condense::Mode>(mode), ends, kept_rows, kept_values);
+  return condense::AddChunks({bytes, length}, slices, count, condenser) ? condenser.Count() : -1;
+}
+
+// As condensePart, for decoded values.
+EXPORT i32 condenseValues(const double* values, u32 rows, u32 mode, const u32* ends, u32* kept_rows,
+                          double* kept_values) {
+  if (HasNaN(values, rows)) return -1;
+  condense::Condenser condenser(static_cast<condense::Mode>(mode), ends, kept_rows, kept_values);
+  condenser.AddNumbers(values, rows, condense::Unscaled{});
+  return condenser.Count();
+}
+
 // Sets the range function and its steps. Call it again after the table has changed.
 EXPORT void setWindow(u32 function, u32 steps, double start_ms, double step_ms, double range_ms) {
   spec = {static_cast<window::Function>(function), Min(steps, window::kStepsMax), start_ms, step_ms,
@@ -97,13 +120,14 @@ EXPORT void setWindow(u32 function, u32 steps, double start_ms, double step_ms, 
 }
 
 // Applies the range function to one column, from step `first` on, and adds the results to the totals unless
-// `group_function` is negative. With `scratch`, NaN means absent; it holds 2 * rows doubles.
+// `group_function` is negative. With `scratch`, NaN means absent; it holds 2 * rows doubles. A condensed
+// series has `counts`, and no `scratch`.
 // Returns twice the next step, plus 1 if any computed step has a value.
-EXPORT u32 evaluate(const double* times, const double* values, u32 rows, double* scratch, i32 group_function,
-                    u32 first, u32 budget) {
-  window::Series series{times, values, rows};
+EXPORT u32 evaluate(const double* times, const double* values, const double* counts, u32 rows, double* scratch,
+                    i32 group_function, u32 first, u32 budget) {
+  window::Series series{times, values, rows, counts};
   const window::Step* plan = table_plan;
-  if (scratch != nullptr && window::HasAbsent(series)) {
+  if (scratch != nullptr && HasNaN(values, rows)) {
     series = WithoutAbsent(series, scratch);
     window::Plan(spec, series, column_plan);
     plan = column_plan;

@@ -38,6 +38,11 @@ inline T Min(T a, T b) {
   return a < b ? a : b;
 }
 
+template <typename T>
+inline T Max(T a, T b) {
+  return a > b ? a : b;
+}
+
 inline bool IsNaN(double value) { return value != value; }
 inline double Abs(double value) { return __builtin_fabs(value); }
 inline bool IsFinite(double value) { return Abs(value) < __builtin_inf(); }

@@ -22,8 +22,7 @@ inline double SumOf(const double* values, u32 from, u32 to, double scale) {
   return sum + error;
 }
 
-inline double MeanOf(const double* values, u32 from, u32 to) {
+inline double MeanOf(const double* values, u32 from, u32 to, double count) {
   const double sum = SumOf(values, from, to, 1);
-  return IsFinite(sum) ? sum / (to - from)
-                       : SumOf(values, from, to, kOverflowScale) / (to - from) / kOverflowScale;
+  return IsFinite(sum) ? sum / count : SumOf(values, from, to, kOverflowScale) / count / kOverflowScale;
 }

@@ -1,4 +1,6 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
+export { readPart, type ChunkSlice, type PartRows } from './block-part.ts';
+export { Condenser, type Condensed } from './condenser.ts';
 export { ChunkTable, type ChunkRun, type RowRun } from './chunk-table.ts';
 export {
   GROUP_FUNCTIONS,

@@ -1,4 +1,4 @@
-/** The instance of the WebAssembly module. Each thread has one, and its memory is scratch space. */
+/** The instances of the WebAssembly module. Each thread has up to two, and their memory is scratch space. */
 import { KERNEL_MODULE } from './gen/kernel-module.ts';
 
 /** The exports of cpp/kernel.cc, which documents the arguments. Pointers are byte offsets. */
@@ -10,6 +10,9 @@ type Functions = Readonly<
     | 'addChunk'
     | 'addRows'
     | 'finishTimes'
+    | 'readPart'
+    | 'condensePart'
+    | 'condenseValues'
     | 'setWindow'
     | 'evaluate'
     | 'rank'
@@ -37,6 +40,7 @@ const HEAP_BYTES_MAX = 2 ** 31 - 2 ** 24;
 
 let compiled: object | undefined;
 let current: Kernel | undefined;
+let borrowed: Kernel | undefined;
 
 export class Kernel {
   readonly call: Functions;
@@ -67,15 +71,26 @@ export class Kernel {
 
   /** Gives `owner` a heap of `size` bytes. The previous owner's data is lost. */
   static acquire(owner: object | undefined, size: number): Kernel {
-    if (size > HEAP_BYTES_MAX)
-      throw new RangeError(`the kernels need ${size} bytes of memory, and the limit is ${HEAP_BYTES_MAX}`);
     if (current !== undefined) current.owner = undefined;
-    if (current === undefined || (current.bytes.length > RETAINED_BYTES_MAX && size < RETAINED_BYTES_MAX / 8))
-      current = new Kernel();
-    const missing = current.heap + size - current.bytes.length;
-    if (missing > 0) current.#grow(Math.ceil(missing / PAGE_BYTES));
+    current = Kernel.#withHeap(current, size);
     current.owner = owner;
     return current;
+  }
+
+  /** Returns a heap of `size` bytes for one call. It displaces no owner's data. */
+  static borrow(size: number): Kernel {
+    borrowed = Kernel.#withHeap(borrowed, size);
+    return borrowed;
+  }
+
+  static #withHeap(known: Kernel | undefined, size: number): Kernel {
+    if (size > HEAP_BYTES_MAX)
+      throw new RangeError(`the kernels need ${size} bytes of memory, and the limit is ${HEAP_BYTES_MAX}`);
+    const isTooLarge = (known?.bytes.length ?? 0) > RETAINED_BYTES_MAX && size < RETAINED_BYTES_MAX / 8;
+    const kernel = known === undefined || isTooLarge ? new Kernel() : known;
+    const missing = kernel.heap + size - kernel.bytes.length;
+    if (missing > 0) kernel.#grow(Math.ceil(missing / PAGE_BYTES));
+    return kernel;
   }
 
   /** A view of the totals to which a range function adds its results. */

@@ -72,6 +72,7 @@ test(
 test.for<[string, Bug]>([
   ['sanitizer', ['rice.h', '(bits_.at >> 3) + 8 <= length', '(bits_.at >> 3) + 4 <= length']],
   ['sanitizer', ['column.h', 'if (count > rows) from.failed = true;', '']],
+  ['sanitizer', ['condense.h', 'if (count_ > 0 && rows_[count_ - 1] == row) return;', '']],
   ['difference', ['column.h', '__builtin_floor(average / 4)', '__builtin_trunc(average / 4)']],
 ])('the %s check finds planted bug %#', { timeout: TIMEOUT_MS }, async ([kind, bug]) => {
   expect(await findProblem(bug)).toMatch(new RegExp(`^${kind}`));

@@ -27,6 +27,8 @@ export interface Layout {
   readonly stride: number;
   /** The address of 2 × `rows` free cells if NaN means absent, or 0 if NaN is a value. */
   readonly scratch: number;
+  /** The address of the counts of a condensed series. */
+  readonly counts?: number;
 }
 
 /** The progress of a range function over one column. Start with `{ step: 0, hasValue: false }`. */
@@ -107,7 +109,7 @@ export abstract class Table {
   }
 
   #evaluate(column: number, spec: RangeSpec, reduction: number, progress: Progress): Kernel {
-    const { kernel, rows, stride, scratch } = this.layout();
+    const { kernel, rows, stride, scratch, counts = 0 } = this.layout();
     const { call, heap } = kernel;
     if (this.#spec !== spec) {
       assert(spec.steps <= STEPS_MAX, 'the kernels got too many steps');
@@ -124,6 +126,7 @@ export abstract class Table {
     const outcome = call.evaluate(
       heap,
       values,
+      counts,
       rows,
       scratch,
       reduction,

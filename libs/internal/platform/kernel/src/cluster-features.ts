@@ -109,6 +109,9 @@ export const FEATURE_VERSIONS = {
   loadRanking: 10,
   /** The settings may have `promoteResourceAttributes`. */
   promotedAttributes: 10,
+
+  /** Raw blocks may have minute blocks, which earlier releases would not delete with them. */
+  minuteBlocks: 11,
 } as const;
 
 export type ClusterFeature = keyof typeof FEATURE_VERSIONS;

@@ -132,7 +132,7 @@ type ControlChange =
   | { readonly kind: 'version'; readonly version: number };
 
 /** The newest version that this release supports. Its entries are written once every member supports it. */
-export const CLUSTER_VERSION = 10;
+export const CLUSTER_VERSION = 11;
 
 const FORMAT = 1;
 /** The feature that introduced each kind of entry. */

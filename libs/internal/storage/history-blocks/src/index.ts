@@ -25,6 +25,7 @@ export {
   expiresAtMs,
   isRemovable,
   planMerge,
+  planMinutes,
   planRollUp,
   totalBytes,
   type CompactionState,
@@ -45,6 +46,14 @@ export {
   type Segment,
   type SpanMs,
 } from './format/block-index.ts';
+export {
+  deleteBlock,
+  minuteBlockOf,
+  minuteNameOf,
+  minutesOf,
+  ownerNameOf,
+  totalMinuteBytes,
+} from './format/minute-blocks.ts';
 export { toRollups, toSampleSeries, toSummaries } from './format/rollup-rows.ts';
 export {
   ALL_TIME,
@@ -61,11 +70,14 @@ export {
 export { BlockReader } from './read/block-reader.ts';
 export {
   BlockScan,
+  countRows,
   type FoundSeries,
   type LocatedSegment,
+  type ScannedSeries,
   type ScanOptions,
   type SeriesQuery,
 } from './read/block-scan.ts';
+export type { Condensing } from './read/condense-segments.ts';
 export { findPages, type PageQuery } from './read/find-pages.ts';
 export { alignRows, toReports, unitedSchemas } from './read/host-rows.ts';
 export { toRollupPages } from './read/rollup-pages.ts';

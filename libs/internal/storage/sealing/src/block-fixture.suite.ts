@@ -1,7 +1,8 @@
-/** The data of `testdata/blocks-v1.tar.gz`, and the store that holds it. */
+/** The data of `testdata/blocks-v1.tar.gz` and `minutes-v1.tar.gz`, and the store that holds it. */
 import { Semaphore, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/internal';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import type { SampleSeries } from '@ringwatch/samples';
 import type { PackedTarget } from '@ringwatch/replica/internal';
@@ -60,6 +61,18 @@ export function createReports(hostId: string, day: number): Report[] {
       late: i % 50 === 49,
     };
   });
+}
+
+/** Seals ten minutes of a host that reports every second, and of one that reports every ten seconds. */
+export async function sealFrequentReports({ target, sealed }: FixtureStore): Promise<void> {
+  const reports = Array.from({ length: 600 }, (_, second) =>
+    (second % 10 === 0 ? ['fast', 'slow'] : ['fast']).map((hostId) =>
+      reportOf(hostId, KEPT_DAY + second, { load: (second % 10) / 10, sent_total: second % 90 }),
+    ),
+  );
+  await target.write(reports.flat(), { retentionMs: () => RETENTION * 1_000, nowMs: NOW * 1_000 });
+  // A pass that seals builds nothing else.
+  for (let pass = 0; pass < 2; pass++) await sealed.maintain();
 }
 
 /** A counter with resets, and a gauge that ends with a staleness marker. Sorted by key. */

@@ -102,7 +102,10 @@ export class BlockTransfer {
           // The file of a corrupt block may be missing. Its entry keeps the gap.
           await (corruption === undefined ? linked : Promise.allSettled([linked]));
         }
-        await catalogue.commit({ kind: 'add', blocks });
+        await catalogue.commit({
+          kind: 'add',
+          blocks: blocks.map((block) => ({ ...block, minutes: undefined })),
+        });
       }
     } finally {
       release();

@@ -9,6 +9,9 @@ import { randomUUID } from 'node:crypto';
 import { xxh32 } from '@ringwatch/hash-ring';
 import {
   BlockReader,
+  deleteBlock,
+  minuteBlockOf,
+  ownerNameOf,
   parseBlockName,
   PARTIAL_SUFFIX,
   type BlockView,
@@ -185,7 +188,7 @@ export class SealedHistory {
   async deleteRetired(): Promise<void> {
     for (const [name, generation] of this.#retiredAt) {
       if (this.isHeld(generation)) return;
-      await this.options.bucket.delete(name);
+      await deleteBlock(this.options.bucket, name);
       this.#retiredAt.delete(name);
       this.reader.forget(name);
     }
@@ -196,10 +199,12 @@ export class SealedHistory {
     const { bucket } = this.options;
     const all = await bucket.list(String(partition));
     const objects = all.filter(({ name }) => !this.arriving.has(name.replace(PARTIAL_SUFFIX, '')));
-    const listed = new Set(this.blocksOf(partition).map(({ name }) => name));
-    const unlisted = objects.filter(
-      ({ name }) => parseBlockName(name) && !listed.has(name) && !this.#retiredAt.has(name),
-    );
+    const blocks = this.blocksOf(partition).flatMap((block) => [block, minuteBlockOf(block) ?? block]);
+    const listed = new Set(blocks.map(({ name }) => name));
+    const unlisted = objects.filter(({ name }) => {
+      const owner = ownerNameOf(name);
+      return parseBlockName(owner) && !listed.has(name) && !this.#retiredAt.has(owner);
+    });
     for (const { name } of objects) if (name.endsWith(`.block${PARTIAL_SUFFIX}`)) await bucket.delete(name);
     if (unlisted.length > 0) await this.commit(partition, { kind: 'remove', names: [] });
     for (const { name } of unlisted) await bucket.delete(name);

@@ -5,6 +5,7 @@ import {
   openBucket,
   runBlockJob,
   totalBytes,
+  totalMinuteBytes,
   type BlockOrigin,
   type BlockView,
   type Bucket,
@@ -39,6 +40,8 @@ const TICK_MS = 1_000;
 export interface SealingGuards {
   /** Whether new blocks may be written. Earlier releases cannot read them. */
   isAllowed(): boolean;
+  /** The same for minute blocks. */
+  allowsMinutes(): boolean;
   /** The partition's log has no unflushed data before the returned time, in Unix seconds. 0 if unknown. */
   unflushedFrom(partition: number): number;
   /** False while a starting replica may have a route with a bucket in the part of its log that it lacks. */
@@ -104,6 +107,7 @@ export class SealedStore {
       spareBytes: options.spareBytes ?? (() => spareBytesIn(database.folder)),
       awaitsUpload: (block) => this.uploader.awaitsUpload(block),
       isAllowed: () => guards.isAllowed(),
+      allowsMinutes: () => guards.allowsMinutes(),
       unflushedFrom: (partition) => guards.unflushedFrom(partition),
       retentionMs: options.retentionMs ?? (() => ROLLUP_RETENTION_MS),
       isPaused: (partition) => this.#isPaused(partition),
@@ -148,7 +152,8 @@ export class SealedStore {
   }
 
   get bytes(): number {
-    return totalBytes(this.history.partitions.flatMap((partition) => this.history.blocksOf(partition)));
+    const blocks = this.history.partitions.flatMap((partition) => this.history.blocksOf(partition));
+    return totalBytes(blocks) + totalMinuteBytes(blocks);
   }
 
   /** How much settled history is not sealed yet. */

@@ -6,11 +6,13 @@ import type { Series } from '@ringwatch/promql';
 import { firstAbove } from '@ringwatch/promql/internal';
 import { mergeSeries } from '@ringwatch/samples';
 import { HOUR_MS, hourStartMs, mergeRollups, type Rollup } from '@ringwatch/samples/internal';
+import type { Condensed } from '@ringwatch/top-k/internal';
 import type { RolledRange } from './expiry.ts';
 import { isForCounters, type RollupUse } from './rollup-request.ts';
 
 /** The estimated size of a decoded rollup. */
 const ROLLUP_BYTES = 300;
+const SAMPLE_BYTES = 16;
 
 const decoded = createRowRollup();
 
@@ -28,6 +30,8 @@ export interface RolledSeries extends Series {
 /** `key` is the stored key, which lacks the host's labels in a report. */
 export interface KeyedSeries extends RolledSeries {
   readonly key: string;
+  /** Only for `Feedback.condenser`: they stand for further samples, in the order of their first times. */
+  readonly condensed?: readonly Condensed[] | undefined;
 }
 
 /** The first and the last millisecond whose samples a rollup has. */
@@ -53,22 +57,38 @@ export function neededRollups({ timestamps, rolled }: RolledSeries): readonly Ro
   });
 }
 
-export function bytesOfSeries({ values, rolled }: RolledSeries): number {
-  return 2 * values.byteLength + ROLLUP_BYTES * (rolled?.rollups.length ?? 0);
+export function bytesOfSeries({ values, rolled, condensed = [] }: Omit<KeyedSeries, 'key'>): number {
+  const cells = condensed.reduce((sum, run) => sum + run.values.length, values.length);
+  return SAMPLE_BYTES * cells + ROLLUP_BYTES * (rolled?.rollups.length ?? 0);
 }
 
 /** Joins two series with equal labels. The first wins a shared timestamp. */
 export function joinSeries(first: KeyedSeries, second: KeyedSeries): KeyedSeries {
-  // Parts in time order need no sorting.
-  const isSecondEarlier = (second.timestamps.at(-1) ?? Infinity) < (first.timestamps[0] ?? -Infinity);
-  const { timestamps, values, stale } = mergeSeries(isSecondEarlier ? [second, first] : [first, second]);
+  const { timestamps, values, stale } = joinSamples(first, second);
   const both = first.rolled &&
     second.rolled && {
       rollups: mergeRollups(first.rolled.rollups, second.rolled.rollups),
       expired: [...first.rolled.expired, ...second.rolled.expired],
     };
   const { key, labels } = first;
-  return { key, labels, timestamps, values, stale, rolled: both ?? first.rolled ?? second.rolled };
+  const rolled = both ?? first.rolled ?? second.rolled;
+  return { key, labels, timestamps, values, stale, rolled, condensed: joinRuns(first, second) };
+}
+
+function joinSamples(first: KeyedSeries, second: KeyedSeries): Omit<Series, 'labels'> {
+  if (first.timestamps.length === 0) return second;
+  if (second.timestamps.length === 0) return first;
+  // Parts in time order need no sorting.
+  const isSecondEarlier = (second.timestamps.at(-1) as number) < (first.timestamps[0] as number);
+  return mergeSeries(isSecondEarlier ? [second, first] : [first, second]);
+}
+
+function joinRuns(
+  { condensed: first }: KeyedSeries,
+  { condensed: second }: KeyedSeries,
+): KeyedSeries['condensed'] {
+  if (first === undefined || second === undefined) return first ?? second;
+  return [...first, ...second].sort((a, b) => (a.timestamps[0] as number) - (b.timestamps[0] as number));
 }
 
 /**

@@ -9,7 +9,7 @@ import type { BatchStream, Feedback, Listing, ListRequest, Reach, SeriesRequest 
 import { Planner } from './planner.ts';
 import { SeriesJoiner, type SelectionObserver } from './series-joiner.ts';
 
-export interface DistinctOptions extends SelectionObserver {
+export interface DistinctOptions extends SelectionObserver, Pick<Feedback, 'condenser'> {
   /** Returns false for a stored series that the query must not see. It does not count towards the limit. */
   readonly filter?: ((hostId: string, labels: Labels) => boolean) | undefined;
 }
@@ -30,17 +30,18 @@ export async function* selectDistinct(
   options: DistinctOptions = {},
 ): BatchStream {
   const { matchers } = request;
-  const { filter } = options;
+  const { filter, condenser } = options;
   const derived = context.sources.derived.filter((source) => source.reachOf(context, matchers) !== undefined);
   const joiner = new SeriesJoiner(context, derived.includes(ALIAS_SOURCE), options);
   // A reported `up` is only an input of the computed `up`.
-  const planner = new Planner<SeriesRequest>(context, { ...request, reportedUp: 'excluded' });
-  for await (const batches of planner.select(context.sources.stored))
+  const withoutUp: SeriesRequest = { ...request, reportedUp: 'excluded' };
+  for await (const batches of select(context, withoutUp, { condenser }))
     yield joiner.addStored(
       filter === undefined ? batches : batches.map((batch) => filterBatch(batch, filter)),
     );
   for (const source of request.origin === 'imported' ? [] : derived)
-    for await (const batches of planner.select([source])) yield joiner.addDerived(batches);
+    for await (const batches of new Planner(context, withoutUp).select([source]))
+      yield joiner.addDerived(batches);
   const held = joiner.finish();
   if (held.length > 0) yield held;
 }

@@ -4,16 +4,20 @@ import type { Sources } from './source.ts';
 
 export interface QueryContextOptions extends SourceContextOptions {
   readonly sources: Sources;
+  /** True if no source may condense samples. */
+  readonly needsSamples?: boolean;
 }
 
 export class QueryContext extends SourceContext {
   readonly sources: Sources;
+  readonly needsSamples: boolean;
   readonly #options: QueryContextOptions;
 
   constructor(options: QueryContextOptions) {
     super(options);
     this.#options = options;
     this.sources = options.sources;
+    this.needsSamples = options.needsSamples ?? false;
   }
 
   override with(changes: Partial<QueryContextOptions>): QueryContext {

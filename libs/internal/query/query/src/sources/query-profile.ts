@@ -23,6 +23,7 @@ export class QueryProfile {
     pageBytes: 0,
     blocks: 0,
     blockBytes: 0,
+    rollupMinutes: 0,
   };
   readonly #chunkCache = { hits: 0, misses: 0 };
   #resultCache: object | undefined;
@@ -95,7 +96,8 @@ export class QueryProfile {
     this.#tiers.rollupHours += count;
   }
 
-  addBlocks(count: number, bytes: number): void {
+  addBlocks(count: number, bytes: number, rollupMinutes: number): void {
+    this.#tiers.rollupMinutes += rollupMinutes;
     this.#tiers.blocks += count;
     this.#tiers.blockBytes += bytes;
   }

@@ -7,6 +7,7 @@
  */
 import type { Labels, Matcher, SelectRequest } from '@ringwatch/promql';
 import type { TimeSpan } from '@ringwatch/series-index';
+import type { Condenser } from '@ringwatch/top-k/internal';
 import type { TimeRange } from '../model/expiry.ts';
 import type { KeyRequest } from '../model/key-selection.ts';
 import type { RollupRequest } from '../model/rollup-request.ts';
@@ -127,8 +128,10 @@ export interface SummaryHints {
   readonly sampleRange?: TimeRange | undefined;
 }
 
-/** The state of a running typed query. A source that returns no summaries may ignore it. */
+/** The state of a running query. A source that returns no summaries may ignore it. */
 export interface Feedback {
+  /** Allows condensed runs, of the times for which no other source has data. */
+  readonly condenser?: Condenser | undefined;
   /** Returns false for a series of reports that the consumer will ignore. */
   readonly wants?: ((hostId: string, key: string) => boolean) | undefined;
   /** Returns false for a series that its rollups cannot serve. */

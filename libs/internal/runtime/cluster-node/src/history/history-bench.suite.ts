@@ -139,7 +139,12 @@ export class BenchBroker {
       this.sealed = await SealedStore.open({
         store: this.store,
         partitionCount: 2,
-        guards: { isAllowed: () => true, unflushedFrom: () => Infinity, knowsRoutes: () => true },
+        guards: {
+          isAllowed: () => true,
+          allowsMinutes: () => true,
+          unflushedFrom: () => Infinity,
+          knowsRoutes: () => true,
+        },
       });
       this.sealed.history.partitionOf = partitionOf;
     }

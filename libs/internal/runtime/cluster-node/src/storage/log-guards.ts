@@ -26,6 +26,10 @@ export class LogGuards implements SealingGuards {
     return hasFeature(clusterVersion, 'historyBlocks') && migrationGap(members.values()) === undefined;
   }
 
+  allowsMinutes(): boolean {
+    return hasFeature(this.control?.state.clusterVersion ?? 0, 'minuteBlocks');
+  }
+
   unflushedFrom(partition: number): number {
     if (this.partitions === undefined) return 0;
     return this.partitions.local.get(partition)?.unflushedFrom ?? Infinity;

@@ -1,6 +1,12 @@
 /** Reads all series of some blocks in the order in which a block is written. It holds a few pages of each. */
 import type { Segment } from '../format/block-index.ts';
-import { ALL_TIME, compareByName, type BlockSeries, type RangeSeconds } from '../format/series.ts';
+import {
+  ALL_TIME,
+  compareByName,
+  type BlockSeries,
+  type RangeSeconds,
+  type SeriesId,
+} from '../format/series.ts';
 import type { BlockReader } from '../read/block-reader.ts';
 import { BlockScan, type FoundSeries } from '../read/block-scan.ts';
 import type { ReadableBlock } from '../read/tombstone.ts';
@@ -19,6 +25,7 @@ export async function* readAllSeries(
   reader: BlockReader,
   blocks: readonly ReadableBlock[],
   range: RangeSeconds = ALL_TIME,
+  accepts: (id: SeriesId) => boolean = () => true,
 ): AsyncGenerator<BlockSeries> {
   const scan = new BlockScan(reader, blocks, range);
   const cursors: PageCursor[] = [];
@@ -28,7 +35,7 @@ export async function* readAllSeries(
     for (const cursor of cursors) await refill(scan, cursor);
     const found = takeCompleteSeries(cursors);
     if (found.length === 0) return;
-    for await (const batch of scan.read(found)) yield* batch;
+    for await (const batch of scan.read(found.filter(({ id }) => accepts(id)))) yield* batch;
   }
 }
 

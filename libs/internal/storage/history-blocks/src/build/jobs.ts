@@ -8,12 +8,14 @@ import { HOUR_MS, hourStartMs, ROLLUP_RETENTION_MS } from '@ringwatch/samples/in
 import type { Bucket } from '../bucket/bucket.ts';
 import { createBlockName, type BlockInfo, type BlockPlan } from '../format/block-index.ts';
 import { BlockWriter } from '../format/block-writer.ts';
+import { minuteNameOf } from '../format/minute-blocks.ts';
 import { decoding, isCorruption, openPart, type ByteRange } from '../format/part.ts';
 import { ALL_TIME, type BlockSeries } from '../format/series.ts';
 import { BlockReader } from '../read/block-reader.ts';
 import type { ReadableBlock } from '../read/tombstone.ts';
 import { readAllSeries } from './all-series.ts';
 import { readMissingSeries } from './missing-series.ts';
+import { rollUpMinutes } from './roll-up-minutes.ts';
 import { rollUp } from './roll-up.ts';
 import { WindowSeries, type StoredWindow } from './window-series.ts';
 
@@ -44,6 +46,8 @@ type Task =
       readonly rank: number;
       readonly windowSeconds: number;
     }
+  /** Writes the minute block of its one input. */
+  | { readonly kind: 'minutes'; readonly inputs: readonly BlockInfo[] }
   /** Writes the series of `block` that `others` lack. */
   | ({ readonly kind: 'upload'; readonly rank: number } & Comparison)
   | ({ readonly kind: 'compare' } & Comparison)
@@ -69,7 +73,10 @@ export async function runBlockJob(bucket: Bucket, job: BlockJob): Promise<JobRes
   if (job.kind === 'verify') return findCorrupt(bucket, job.inputs);
   if (job.kind === 'upload' || job.kind === 'compare') return findMissing(bucket, job);
   try {
-    return { blocks: await rewrite(bucket, job), corrupt: new Map() };
+    const blocks = await (job.kind === 'minutes'
+      ? writeMinutes(bucket, job.inputs[0] as BlockInfo)
+      : rewrite(bucket, job));
+    return { blocks, corrupt: new Map() };
   } catch (error) {
     const result = isCorruption(error) ? await findCorrupt(bucket, job.inputs) : undefined;
     if (result === undefined || result.corrupt.size === 0) throw error;
@@ -150,6 +157,11 @@ function rewrite(bucket: Bucket, job: BlockJob & { kind: 'merge' | 'roll-up' }):
   return writeBlock(bucket, { ...hourly, folder }, rollUpAll(all, job.windowSeconds));
 }
 
+function writeMinutes(bucket: Bucket, raw: BlockInfo): Promise<BlockInfo[]> {
+  const series = rollUpMinutes(new BlockReader(bucket, INDEX_CACHE_BYTES), raw);
+  return writeObject(bucket, minuteNameOf(raw.name) as string, { ...raw, resolution: 'minute' }, series);
+}
+
 async function* rollUpAll(
   all: AsyncIterable<BlockSeries>,
   windowSeconds: number,
@@ -158,13 +170,23 @@ async function* rollUpAll(
 }
 
 /** Writes a block and reads it back. @returns the block, or none if it has no series. */
-export async function writeBlock(
+export function writeBlock(
   bucket: Bucket,
   { folder, ...plan }: BlockPlan & { readonly folder?: string | undefined },
   series: AsyncIterable<BlockSeries> | Iterable<BlockSeries>,
   replaces: readonly string[] = [],
 ): Promise<BlockInfo[]> {
   const name = folder === undefined ? createBlockName(plan) : `${folder}/${createBlockName(plan)}`;
+  return writeObject(bucket, name, plan, series, replaces);
+}
+
+async function writeObject(
+  bucket: Bucket,
+  name: string,
+  plan: BlockPlan,
+  series: AsyncIterable<BlockSeries> | Iterable<BlockSeries>,
+  replaces: readonly string[] = [],
+): Promise<BlockInfo[]> {
   const writer = new BlockWriter(name, plan, replaces);
   await bucket.put(name, writer.encode(series));
   const info = writer.info as BlockInfo;

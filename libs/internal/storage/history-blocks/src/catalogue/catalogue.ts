@@ -1,6 +1,7 @@
 /** The catalogue lists the live blocks of one partition. A block counts only while it is listed. */
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import type { BlockInfo } from '../format/block-index.ts';
+import type { MinuteObject } from '../format/minute-blocks.ts';
 import { cutsHourOf, type ReadableBlock, type Tombstone } from '../read/tombstone.ts';
 
 export interface LiveBlock extends ReadableBlock {
@@ -30,6 +31,8 @@ export type CatalogueChange =
   | { readonly kind: 'delete'; readonly tombstone: Tombstone; readonly unaffected: readonly string[] }
   /** New retentions in seconds, by name. */
   | { readonly kind: 'retain'; readonly lifetimes: ReadonlyMap<string, number> }
+  /** By the name of a raw block: its new minute block, or undefined if that is dropped. */
+  | { readonly kind: 'minutes'; readonly minutes: ReadonlyMap<string, MinuteObject | undefined> }
   | { readonly kind: 'corrupt'; readonly name: string; readonly corruption: string };
 
 export function toLiveBlock(info: BlockInfo): LiveBlock {
@@ -45,6 +48,10 @@ export function applyChange(blocks: readonly LiveBlock[], change: CatalogueChang
     case 'corrupt':
       return blocks.map((block) =>
         block.name === change.name ? { ...block, corruption: change.corruption } : block,
+      );
+    case 'minutes':
+      return blocks.map((block) =>
+        change.minutes.has(block.name) ? { ...block, minutes: change.minutes.get(block.name) } : block,
       );
     case 'retain':
       return blocks.map((block) => withLifetime(block, change.lifetimes.get(block.name)));

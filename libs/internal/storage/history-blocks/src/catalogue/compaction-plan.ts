@@ -1,6 +1,7 @@
 /** Chooses the next blocks of a partition to merge or to roll up. */
 import { DAY_MS, dayStartMs, HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import type { BlockInfo } from '../format/block-index.ts';
+import { minutesOf } from '../format/minute-blocks.ts';
 import type { LiveBlock } from './catalogue.ts';
 
 /** Blocks merge into these aligned spans, once a span is over. The widest span is tried first. */
@@ -112,6 +113,15 @@ export function planRollUp(
       return inputs;
   }
   return undefined;
+}
+
+/** Returns the raw blocks that lack a minute block, newest first. One with a deletion is rewritten soon. */
+export function planMinutes(blocks: readonly LiveBlock[]): LiveBlock[] {
+  const intact = blocks.filter(
+    ({ corruption, tombstones }) => corruption === undefined && tombstones.length === 0,
+  );
+  const lacking = intact.filter((block) => block.resolution === 'raw' && minutesOf(block) === undefined);
+  return lacking.sort((a, b) => b.endMs - a.endMs);
 }
 
 /** Returns the raw blocks that must be rolled up together with `first`, so that each hour is complete. */

@@ -11,7 +11,8 @@ export const BLOCK_MAGIC = 'RWHB';
 /** The size of the table of contents, and the magic. */
 export const FOOTER_BYTES = 8;
 
-export type Resolution = 'raw' | 'hourly';
+/** A catalogue lists raw and hourly blocks. For the others, see minute-blocks.ts. */
+export type Resolution = 'raw' | 'minute' | 'hourly';
 
 /** The facts that are known before a block is written. */
 export interface BlockPlan {

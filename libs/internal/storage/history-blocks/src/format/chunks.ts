@@ -1,7 +1,8 @@
 /**
  * Encodes columns in chunks that can be decoded one by one. Hot path: scratch space is shared by all calls.
  */
-import { ByteWriter, readColumn, writeColumn, type ByteReader } from '@ringwatch/metrics/internal';
+import { ByteWriter, writeColumn } from '@ringwatch/metrics/internal';
+import { readPart, type ChunkSlice, type PartRows } from '@ringwatch/top-k/internal';
 import type { Segment } from './block-index.ts';
 import { check, decodeDocument, encodeDocument, openPart, withChecksum } from './part.ts';
 import {
@@ -24,10 +25,6 @@ type Columns = Rows['columns'];
 
 const head = new ByteWriter();
 const body = new ByteWriter();
-const scratch = Array.from(
-  { length: VALUE_TYPES.rollup.width },
-  () => new Float64Array(VALUE_TYPES.float.chunkRows),
-);
 
 /** Returns a part with the times, their shared columns, and the start of each chunk. */
 export function encodeClock({ origin, valueType }: SeriesId, { times, columns }: Rows): Buffer {
@@ -93,14 +90,6 @@ function areEqual(a: Columns[number], b: Columns[number], from: number, to: numb
   return true;
 }
 
-/** The rows `from` to `to - 1` of one chunk, which has `rows` rows. */
-export interface ChunkSlice {
-  readonly chunk: number;
-  readonly rows: number;
-  readonly from: number;
-  readonly to: number;
-}
-
 export interface RowRange extends RangeSeconds {
   /** Returns false if the caller needs no row between two times in Unix seconds. */
   readonly wants?: ((from: number, to: number) => boolean) | undefined;
@@ -134,7 +123,11 @@ export function decodeClock(
     startMs = endMs;
   }
   const target: DecodeTarget = { length: whole.reduce((sum, { rows }) => sum + rows, 0), columns: [] };
-  readChunks(reader, whole, target, { row: 0, column: 0, width: 1 + shared });
+  readChunks({ bytes: part.subarray(reader.at), slices: whole }, target, {
+    row: 0,
+    column: 0,
+    width: 1 + shared,
+  });
   const [times = new Float64Array(target.length), ...columns] = target.columns;
   check(isAscending(times), 'the times of a series are not ascending');
   const unitsPerSecond = 1_000 / msPerUnit(origin);
@@ -169,8 +162,11 @@ export function decodeValues(
   const reader = openPart(part);
   const size = valueType === 'report' ? reader.varint() : 0;
   const textsAt = reader.at;
-  reader.at += size;
-  readChunks(reader, slices, target, { row, column: shared, width: width - shared });
+  readChunks({ bytes: part.subarray(textsAt + size), slices }, target, {
+    row,
+    column: shared,
+    width: width - shared,
+  });
   if (valueType !== 'report') return undefined;
   const [distinct, numbers] = decodeDocument(part.subarray(textsAt, textsAt + size)) as [string[], number[]];
   return slices.flatMap(({ chunk, from, to }) =>
@@ -181,31 +177,13 @@ export function decodeValues(
 }
 
 function readChunks(
-  reader: ByteReader,
-  slices: readonly ChunkSlice[],
+  part: PartRows,
   { columns, length }: DecodeTarget,
   place: { readonly row: number; readonly column: number; readonly width: number },
 ): void {
-  let { row } = place;
-  let nextChunk = 0;
-  let nextAt = reader.at;
-  for (const { chunk, rows, from, to } of slices) {
-    for (; nextChunk <= chunk; nextChunk++) {
-      reader.at = nextAt;
-      const size = reader.varint();
-      nextAt = reader.at + size;
-    }
-    const mask = reader.u8();
-    check(mask < 1 << place.width, 'a chunk has too many columns');
-    for (let i = 0; mask >> i !== 0; i++) {
-      if ((mask & (1 << i)) === 0) continue;
-      const source = readColumn(reader, scratch[i] as Float64Array, rows) ?? i;
-      check(source <= i && (mask & (1 << source)) !== 0, 'a column refers to an absent column');
-      const values = scratch[source] as Float64Array;
-      const column = columns[place.column + i] ?? new Float64Array(length);
-      columns[place.column + i] = column;
-      column.set(to - from === values.length ? values : values.subarray(from, to), row);
-    }
-    row += to - from;
-  }
+  readPart(part, { width: place.width, wanted: place.width }, (i, values) => {
+    const column = columns[place.column + i] ?? new Float64Array(length);
+    columns[place.column + i] = column;
+    column.set(values, place.row);
+  });
 }

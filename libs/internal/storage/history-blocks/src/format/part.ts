@@ -19,12 +19,19 @@ export function withChecksum(content: Uint8Array): Buffer {
   return part;
 }
 
+export function hasChecksum(part: Uint8Array): boolean {
+  const end = part.length - CHECKSUM_BYTES;
+  return end > 0 && viewOf(part).getUint32(end, true) === crc32(part.subarray(0, end));
+}
+
 /** Verifies a part. The reader's view includes the checksum. @throws {RangeError} */
 export function openPart(part: Uint8Array): ByteReader {
-  const view = new DataView(part.buffer, part.byteOffset, part.length);
-  const end = part.length - CHECKSUM_BYTES;
-  check(end > 0 && view.getUint32(end, true) === crc32(part.subarray(0, end)), 'a checksum does not match');
-  return new ByteReader(view, 0);
+  check(hasChecksum(part), 'a checksum does not match');
+  return new ByteReader(viewOf(part), 0);
+}
+
+function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, length);
 }
 
 export function encodeDocument(document: unknown): Buffer {

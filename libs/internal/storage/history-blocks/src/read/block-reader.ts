@@ -15,6 +15,7 @@ import {
   type Segment,
   type SpanMs,
 } from '../format/block-index.ts';
+import { minuteNameOf } from '../format/minute-blocks.ts';
 import { check, corruptBlock, decodeDocument, decoding, type ByteRange } from '../format/part.ts';
 import { bisect, type BlockOrigin } from '../format/series.ts';
 import { SliceCache, type PrefetchBudget } from './slice-cache.ts';
@@ -118,6 +119,8 @@ export class BlockReader {
 
   /** Frees the decoded index of a block that has been merged or deleted. */
   forget(name: string): void {
+    const minuteName = minuteNameOf(name);
+    if (minuteName !== undefined) this.forget(minuteName);
     const contents = this.#cache.peek(name) as Contents | undefined;
     if (contents === undefined) return;
     const postings = contents.postings.map(([, part]) => part);

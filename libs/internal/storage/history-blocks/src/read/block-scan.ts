@@ -5,6 +5,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { justAfter } from '@ringwatch/metrics';
 import { hourStartMs } from '@ringwatch/samples/internal';
+import type { Condensed } from '@ringwatch/top-k/internal';
 import type { BlockInfo, Segment } from '../format/block-index.ts';
 import { decodeClock, decodeValues, overlaps, type DecodedClock, type RowRange } from '../format/chunks.ts';
 import { decoding, lostBlock } from '../format/part.ts';
@@ -19,7 +20,9 @@ import {
   type SeriesId,
 } from '../format/series.ts';
 import type { BlockReader } from './block-reader.ts';
+import { condenseRollups, condenseSamples, type Condensing } from './condense-segments.ts';
 import { findPages, type PageQuery } from './find-pages.ts';
+import { chooseMinutes, type MinuteChoice } from './minute-choice.ts';
 import type { PrefetchBudget } from './slice-cache.ts';
 import {
   isDeletedThroughout,
@@ -39,6 +42,7 @@ const PAGES_PER_STEP = 32;
 const CLOCK_ROWS_MAX = 4_000_000;
 /** The work that a segment counts as, in rows. */
 const SEGMENT_WORK = 50;
+const NO_ROWS: Rows = { times: new Float64Array(0), columns: [] };
 
 export interface ScanOptions extends RowRange {
   /** The time at which rows are tested for expiry, in Unix milliseconds. Undefined: none has expired. */
@@ -50,6 +54,13 @@ export interface ScanOptions extends RowRange {
   /** Called between steps, with their work in rows. */
   readonly pause?: ((work: number) => Promise<void> | undefined) | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** With it, a scan of raw blocks condenses their segments, and reads minute blocks where it can. */
+  readonly condensing?: Condensing | undefined;
+}
+
+export interface ScannedSeries extends BlockSeries {
+  /** Ascending. They stand for the rows of some segments, which `times` omits. */
+  readonly condensed?: readonly Condensed[];
 }
 
 export interface SeriesQuery extends PageQuery {
@@ -80,6 +91,7 @@ export class BlockScan {
   readonly blocks: readonly ReadableBlock[];
   readonly hasRemoteBlocks: boolean;
   bytesRead = 0;
+  minuteRollupsRead = 0;
   /** By block and offset. */
   readonly #clocks = new Map<BlockInfo, Map<number, NumberedClock>>();
   /** By the numbers of consecutive clocks. Series with the same clocks get the same array of times. */
@@ -132,6 +144,39 @@ export class BlockScan {
       ofHost.get(segment.key)?.segments.push({ block, segment });
     };
     const search = async (block: ReadableBlock): Promise<void> => {
+      const minutes = await this.#chooseMinutes(block, query);
+      const rolled = new Set(minutes?.hostIds);
+      if (minutes !== undefined)
+        await this.#search(minutes.block, { names, hostIds: { reported: minutes.hostIds } }, (segment) => {
+          if (rolled.has(segment.hostId)) add(minutes.block, segment);
+        });
+      const reported = minutes
+        ? query.hostIds.reported?.filter((id) => !rolled.has(id))
+        : query.hostIds.reported;
+      const hostIds = { ...query.hostIds, reported: reported ?? [] };
+      await this.#search(block, { ...query, names, hostIds }, (segment) => {
+        if (segment.origin === 'imported' || !rolled.has(segment.hostId)) add(block, segment);
+      });
+    };
+    await Promise.all(this.blocks.map(search));
+    return found.sort((a, b) => compareByHost(a.id, b.id));
+  }
+
+  /** A minute block that cannot be opened counts as missing. */
+  async #chooseMinutes(block: ReadableBlock, query: PageQuery): Promise<MinuteChoice | undefined> {
+    const { condensing } = this.options;
+    if (condensing === undefined || block.minutes === undefined) return undefined;
+    return chooseMinutes(this.reader, block, this.blocks, query, { ...this.options, condensing }).catch(
+      (error: unknown) => {
+        if (!isBlockFault(error)) throw error;
+        return undefined;
+      },
+    );
+  }
+
+  /** @param query its names are distinct and sorted. */
+  #search(block: ReadableBlock, query: PageQuery, add: (segment: Segment) => void): Promise<void> {
+    return this.attempt(block, async () => {
       if (block.contentsBytes === 0) throw lostBlock(block);
       const numbers = await findPages(this.reader, block, query);
       if (this.hasRemoteBlocks && numbers.length > PAGES_PER_STEP) {
@@ -142,11 +187,13 @@ export class BlockScan {
         );
       }
       for (let from = 0; from < numbers.length; from += PAGES_PER_STEP)
-        for (const segment of await this.segmentsIn(block, numbers.slice(from, from + PAGES_PER_STEP), names))
-          add(block, segment);
-    };
-    await Promise.all(this.blocks.map((block) => this.attempt(block, () => search(block))));
-    return found.sort((a, b) => compareByHost(a.id, b.id));
+        for (const segment of await this.segmentsIn(
+          block,
+          numbers.slice(from, from + PAGES_PER_STEP),
+          query.names,
+        ))
+          add(segment);
+    });
   }
 
   /**
@@ -188,21 +235,22 @@ export class BlockScan {
   }
 
   /** Yields the series that have rows, in the given order. */
-  async *read(found: readonly FoundSeries[]): AsyncGenerator<BlockSeries[]> {
+  async *read(found: readonly FoundSeries[]): AsyncGenerator<ScannedSeries[]> {
     const steps = [...splitIntoSteps(found)];
     for (const [i, step] of steps.entries()) {
       const fetching = this.#fetch(step);
       if (this.hasRemoteBlocks) this.prefetch(steps[i + 1] ?? [], { bytes: STEP_PREFETCH_BYTES });
       const fetched = await fetching;
-      let batch: BlockSeries[] = [];
+      let batch: ScannedSeries[] = [];
       let work = 0;
       for (const one of step) {
-        const series = this.#decode(
+        const series = this.#condense(
           one.id,
           one.segments.flatMap((located) => fetched.get(located) ?? []),
         );
-        if (series.times.length > 0) batch.push(series);
-        work += series.times.length + SEGMENT_WORK * one.segments.length;
+        const rows = countRows(series);
+        if (rows > 0) batch.push(series);
+        work += rows + SEGMENT_WORK * one.segments.length;
         if (work < BATCH_ROWS && one !== step.at(-1)) continue;
         if (batch.length > 0) yield batch;
         await this.options.pause?.(work);
@@ -266,11 +314,45 @@ export class BlockScan {
     return pending === undefined ? block : { ...block, tombstones: [...block.tombstones, ...pending] };
   }
 
-  #decode(id: SeriesId, all: Fetched[]): BlockSeries {
+  /** Condenses the segments that have no deletion and overlap no other, and decodes the others. */
+  #condense(id: SeriesId, all: Fetched[]): ScannedSeries {
+    const { condensing } = this.options;
     all.sort((a, b) => a.segment.clock.firstMs - b.segment.clock.firstMs);
-    const isPlain = all.every(
-      (one, i) => follows(one, all[i - 1]) && tombstonesOf(this.#withPending(one.block, id), id).length === 0,
-    );
+    if (condensing === undefined) return this.#decode(id, all);
+    const condensed: Condensed[] = [];
+    const others: Fetched[] = [];
+    let reachedMs = -Infinity;
+    for (const [i, one] of all.entries()) {
+      const { firstMs, lastMs } = one.segment.clock;
+      const isAlone = reachedMs < firstMs && lastMs < (all[i + 1]?.segment.clock.firstMs ?? Infinity);
+      const own = this.#condenseSegment(condensing, one, isAlone);
+      if (own !== undefined) condensed.push(own);
+      else if (one.block.resolution !== 'minute') others.push(one);
+      reachedMs = Math.max(reachedMs, lastMs);
+    }
+    // The id of a series that was first found in a minute block has the value type of rollups.
+    const rest = others[0] === undefined ? { ...NO_ROWS, id } : this.#decode(others[0].segment, others);
+    return condensed.length === 0 ? rest : { ...rest, condensed };
+  }
+
+  #condenseSegment(condensing: Condensing, fetched: Fetched, isAlone: boolean): Condensed | undefined {
+    const { block, segment, clock, part } = fetched;
+    if (block.resolution === 'minute') {
+      this.minuteRollupsRead += clock.times.length;
+      return this.#decoding(block, () => condenseRollups(condensing.condenser, clock, part));
+    }
+    if (!isAlone || !this.#isIntact(fetched) || !condensing.isOnlySource(segment, segment.clock))
+      return undefined;
+    return condenseSamples(condensing.condenser, segment, clock, part);
+  }
+
+  #isIntact({ block, segment }: LocatedSegment): boolean {
+    return tombstonesOf(this.#withPending(block, segment), segment).length === 0;
+  }
+
+  /** @param all in time order. */
+  #decode(id: SeriesId, all: Fetched[]): BlockSeries {
+    const isPlain = all.every((one, i) => follows(one, all[i - 1]) && this.#isIntact(one));
     const plain = isPlain ? this.#decodeRun(id, all) : undefined;
     if (plain !== undefined) return plain;
     all.sort((a, b) => a.block.rank - b.block.rank);
@@ -320,11 +402,18 @@ export class BlockScan {
   #report(block: BlockInfo, error: unknown): void {
     const { onFault, signal } = this.options;
     signal?.throwIfAborted();
-    const isOfBlock =
-      error instanceof Fault && ['data_loss', 'unavailable', 'unimplemented'].includes(error.code);
-    if (!isOfBlock || onFault === undefined) throw error;
+    if (!isBlockFault(error) || onFault === undefined) throw error;
     onFault(block, error);
   }
+}
+
+/** The rows that a series has or stands for. */
+export function countRows({ times, condensed = [] }: ScannedSeries): number {
+  return condensed.reduce((sum, { counts }) => sum + (counts.at(-1) as number), times.length);
+}
+
+function isBlockFault(error: unknown): error is Fault {
+  return error instanceof Fault && ['data_loss', 'unavailable', 'unimplemented'].includes(error.code);
 }
 
 function groupByBlock(found: readonly FoundSeries[]): Map<ReadableBlock, LocatedSegment[]> {

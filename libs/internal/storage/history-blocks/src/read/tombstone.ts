@@ -8,12 +8,13 @@ import {
 } from '@ringwatch/partition/internal/tombstones';
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import type { BlockInfo } from '../format/block-index.ts';
+import type { WithMinutes } from '../format/minute-blocks.ts';
 import { msPerUnit, pickRows, REPORTS_KEY, type Rows, type SeriesId } from '../format/series.ts';
 
 export type { Tombstone };
 
 /** A block with the deletions that followed its data. */
-export interface ReadableBlock extends BlockInfo {
+export interface ReadableBlock extends BlockInfo, WithMinutes {
   readonly tombstones: readonly Tombstone[];
 }
 

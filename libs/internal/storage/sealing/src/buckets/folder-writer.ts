@@ -11,8 +11,11 @@
  */
 import {
   addTombstones,
+  deleteBlock,
   encodeCatalogue,
   expiresAtMs,
+  minuteBlockOf,
+  ownerNameOf,
   settledUntilMs,
   toLiveBlock,
   withLifetime,
@@ -27,6 +30,7 @@ import { assert, Fault, type Clock } from '@ringwatch/kernel';
 import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { BucketFolder, FolderChange } from '@ringwatch/partition/internal';
 import { Compactor, type CompactedHistory } from '../jobs/compactor.ts';
+import { MinuteBuilder } from '../jobs/minute-builder.ts';
 import { mayHaveHosts } from '../block-hosts.ts';
 import { ExpiredWrites } from '../expired-writes.ts';
 import type { Claim } from './claim.ts';
@@ -51,6 +55,7 @@ export class FolderWriter implements CompactedHistory {
   /** Stays empty: expired rows arrive in local blocks, together with their rollups. */
   readonly expiredWrites = new ExpiredWrites();
   readonly compactor: Compactor;
+  readonly #minutes: MinuteBuilder;
   readonly #retention: BlockRetention;
   /** By name: the monotonic time and the generation at which this writer first saw the retirement. */
   readonly #retirements = new Map<string, { readonly atMs: number; readonly generation: number }>();
@@ -72,6 +77,7 @@ export class FolderWriter implements CompactedHistory {
       folderId: id,
       policyOf: () => context.history.retention.policyOf(partition),
     });
+    this.#minutes = new MinuteBuilder(jobs);
     this.compactor = new Compactor({ ...jobs, onCorrupt: context.onCorrupt }, context.windowSeconds);
   }
 
@@ -168,6 +174,7 @@ export class FolderWriter implements CompactedHistory {
       sealedUntilMs: settledUntilMs(nowMs),
       blockBytesMax: BLOCK_BYTES_MAX,
     });
+    if (this.context.allowsMinutes()) await this.#minutes.build();
   }
 
   async deleteRetired(): Promise<void> {
@@ -175,7 +182,7 @@ export class FolderWriter implements CompactedHistory {
     if (deleted.length === 0) return;
     if ((await this.#listOwned()) === undefined)
       throw new Fault('unavailable', `another cluster has adopted the folder ${this.id}`);
-    for (const name of deleted) await this.reader.bucket.delete(name);
+    for (const name of deleted) await deleteBlock(this.reader.bucket, name);
     await this.claim.commit({ kind: 'change', id: this.id, deleted });
     for (const name of deleted) this.#retirements.delete(name);
   }
@@ -241,6 +248,10 @@ export class FolderWriter implements CompactedHistory {
     const unlisted = findUnlisted(listing, this.folder).slice(0, NAMES_PER_ENTRY);
     if (unlisted.length > 0) await this.claim.commit({ kind: 'change', id: this.id, retired: unlisted });
     this.#missing = this.blocksOf().flatMap(({ name, bytes }) => (sizes.get(name) === bytes ? [] : name));
+    for (const block of this.blocksOf()) {
+      const minutes = minuteBlockOf(block);
+      if (minutes !== undefined && sizes.get(minutes.name) !== minutes.bytes) await this.#minutes.drop(block);
+    }
     await this.#recheckCorrupt();
     this.#auditedMs = this.clock.monotonicMs();
   }
@@ -276,7 +287,8 @@ function isAheadOfLog(listing: FolderListing, folder: BucketFolder): boolean {
 
 function findUnlisted({ objects }: FolderListing, { blocks, retired }: BucketFolder): string[] {
   const known = new Set([...blocks.map(({ name }) => name), ...retired]);
-  return objects.map(({ name }) => name).filter((name) => !known.has(name));
+  const owners = new Set(objects.map(({ name }) => ownerNameOf(name)));
+  return [...owners].filter((name) => !known.has(name));
 }
 
 /** The writer is alone, so the inputs of a job are still listed, and have no new settled deletions. */
@@ -287,6 +299,10 @@ function translateChange(blocks: readonly SharedBlock[], change: CatalogueChange
   if (change.kind === 'retain') {
     const changed = blocks.filter(({ name }) => change.lifetimes.has(name));
     return { listed: changed.map((block) => withLifetime(block, change.lifetimes.get(block.name))) };
+  }
+  if (change.kind === 'minutes') {
+    const changed = blocks.filter(({ name }) => change.minutes.has(name));
+    return { listed: changed.map((block) => ({ ...block, minutes: change.minutes.get(block.name) })) };
   }
   if (change.kind === 'corrupt') {
     const { name, corruption } = change;

@@ -6,7 +6,7 @@
  * 3. A sweep ends by recording the oldest window that it has left. Queries skip Redis before that time.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { settledUntilMs, toLiveBlock, type Resolution } from '@ringwatch/history-blocks';
+import { settledUntilMs, toLiveBlock } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
 import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { SettledWindow, SettledWindows } from '@ringwatch/metrics-store/internal';
@@ -18,6 +18,9 @@ import { JOB_MAX, planSeal } from '../jobs/sealer.ts';
 import type { FolderWriter } from './folder-writer.ts';
 import { hasPendingDeletion, type HistorySupply, type PartitionPass } from './history-supply.ts';
 import type { PartitionWriter } from './partition-writer.ts';
+
+/** Redis holds windows and hourly rollups. */
+type Resolution = 'raw' | 'hourly';
 
 const DAY_SECONDS = 86_400;
 const WINDOWS_PER_READ = 6;

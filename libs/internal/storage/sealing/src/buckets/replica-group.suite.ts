@@ -301,6 +301,7 @@ export class ReplicaGroup extends HistoryModel {
       clock: systemClock,
       logger: silentLogger,
       documentOf: (bucket) => this.documents[bucket],
+      allowsMinutes: () => true,
       addressOf: ({ bucket, document }) => ({
         kind: 'folder',
         name: bucket,

@@ -1,6 +1,7 @@
 /** Merges, rolls up, rewrites and removes blocks. Each step replaces whole blocks in one catalogue change. */
 import {
   blocksSharingHours,
+  deleteBlock,
   expiresAtMs,
   isRemovable,
   planMerge,
@@ -59,7 +60,7 @@ export class Compactor {
       const names = expired.map(({ name }) => name);
       await history.commit(partition, { kind: 'remove', names }).catch(async (error: unknown) => {
         if (!isLocal || toFault(error).code !== 'resource_exhausted') throw error;
-        for (const name of names) await history.reader.bucket.delete(name);
+        for (const name of names) await deleteBlock(history.reader.bucket, name);
         await history.commit(partition, { kind: 'remove', names });
       });
     }

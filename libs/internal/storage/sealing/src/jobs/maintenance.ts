@@ -7,11 +7,14 @@
  * 4. After a start, an expired block waits for the rest of its hours, which may still be in the log.
  * 5. A block that waits for a shared bucket is not evicted, and makes no other block go.
  * 6. Expiry follows the guarded time. Sealing, rollups and the size limit follow the wall clock.
+ * 7. Minute blocks use only the room that raw history leaves.
  */
 import {
   planEviction,
+  planMinutes,
   settledUntilMs,
   totalBytes,
+  totalMinuteBytes,
   type BlockJob,
   type JobResult,
   type LiveBlock,
@@ -30,6 +33,7 @@ import { hourStartMs } from '@ringwatch/samples/internal';
 import type { EmbeddedWindows } from '../embedded-windows.ts';
 import { Compactor } from './compactor.ts';
 import type { JobRunner } from './job-thread.ts';
+import { MinuteBuilder } from './minute-builder.ts';
 import { Scrubber } from './scrubber.ts';
 import { Sealer, type JobContext } from './sealer.ts';
 import { WindowScrubber } from './window-scrubber.ts';
@@ -52,6 +56,7 @@ export interface MaintenanceOptions extends Omit<JobContext, 'run'> {
   readonly windows: EmbeddedWindows;
   readonly runner: JobRunner;
   readonly isAllowed: () => boolean;
+  readonly allowsMinutes: () => boolean;
   /** The partition's log has no unflushed data before the returned time, in Unix seconds. */
   readonly unflushedFrom: (partition: number) => number;
   readonly retentionMs: (hostId: string) => number;
@@ -68,6 +73,7 @@ export class Maintenance {
   readonly #parts: StoreParts;
   readonly #sealer: Sealer;
   readonly #compactor: Compactor;
+  readonly #minutes: MinuteBuilder;
   readonly #retention: BlockRetention;
   /** Monotonic times. */
   readonly #startedMs: number;
@@ -81,7 +87,8 @@ export class Maintenance {
   constructor(private readonly options: MaintenanceOptions) {
     const context: JobContext = { ...options, run: (job, bytes) => this.#run(job, bytes) };
     this.#parts = options.store.parts;
-    this.#scrubber = new Scrubber(context);
+    this.#minutes = new MinuteBuilder(context);
+    this.#scrubber = new Scrubber(context, this.#minutes);
     this.#windowScrubber = new WindowScrubber(context, this.#parts, options.windows, options.retentionMs);
     this.#sealer = new Sealer(context, options.windows, (...corrupt) =>
       this.#windowScrubber.quarantine(...corrupt),
@@ -152,6 +159,7 @@ export class Maintenance {
     if (hasSealed !== true) {
       await attempt(() => this.#compact());
       await attempt(() => this.#shrinkDatabase());
+      await attempt(() => this.#buildMinutes());
       await runner.release();
     }
     if (faults[0] !== undefined && faults[0].reason !== this.problem?.reason && !this.#stop.signal.aborted)
@@ -187,6 +195,11 @@ export class Maintenance {
   async interrupt(): Promise<void> {
     this.#stop.abort();
     await this.options.runner.interrupt();
+  }
+
+  /** Minute blocks give way to history, so the store's own size omits them. */
+  get #bytesWithMinutes(): number {
+    return this.#parts.retention.historyBytes + totalMinuteBytes(this.options.history.rawBlocks);
   }
 
   get #isOverLimit(): boolean {
@@ -275,10 +288,25 @@ export class Maintenance {
     });
   }
 
-  /** Evicts the oldest raw blocks. Without any, windows are sealed early, so that they get rollups. */
+  /** Leaves a margin below the size limit, so that new blocks are not dropped again at once. */
+  async #buildMinutes(): Promise<void> {
+    const { history, allowsMinutes, spareBytes } = this.options;
+    if (!allowsMinutes() || planMinutes(history.rawBlocks).length === 0) return;
+    const bytesMax = Math.min(
+      (1 - BLOCK_MAX.part / 2) * this.#parts.retention.bytesMax,
+      this.#bytesWithMinutes + (await spareBytes()) / 2,
+    );
+    await this.#minutes.build(() => bytesMax - this.#bytesWithMinutes);
+  }
+
+  /**
+   * Drops minute blocks, and then evicts the oldest raw blocks. Without any, windows are sealed early, so
+   * that they get rollups.
+   */
   async #enforceLimit(): Promise<void> {
     const { history, store, awaitsUpload } = this.options;
     await clampEviction(this.#parts);
+    await this.#minutes.dropOldest(this.#bytesWithMinutes - this.#parts.retention.bytesMax);
     while (this.#isOverLimit && !this.#stop.signal.aborted) {
       const { bytesMax } = this.#parts.retention;
       const waiting = new Set<LiveBlock>();

@@ -1,6 +1,7 @@
 /** Verifies each block once a day, and at once after a read has found it corrupt. */
 import { xxh32 } from '@ringwatch/hash-ring';
-import type { LiveBlock } from '@ringwatch/history-blocks';
+import { minuteBlockOf, type LiveBlock } from '@ringwatch/history-blocks';
+import type { MinuteBuilder } from './minute-builder.ts';
 import type { JobContext } from './sealer.ts';
 
 /** A block's name determines its turn, so a restart does not begin the day again. */
@@ -11,7 +12,10 @@ export class Scrubber {
   readonly #suspects = new Set<string>();
   #turn: number | undefined;
 
-  constructor(private readonly context: JobContext) {}
+  constructor(
+    private readonly context: JobContext,
+    private readonly minutes: MinuteBuilder,
+  ) {}
 
   /** @param finding the description of corrupt data. @returns false if it is about no block. */
   suspect(finding: string): boolean {
@@ -41,7 +45,11 @@ export class Scrubber {
   async #verify(block: LiveBlock): Promise<void> {
     const { history, run, onCorrupt } = this.context;
     const { partition, name } = block;
-    const corruption = (await run({ kind: 'verify', inputs: [block] }, 0)).corrupt.get(0);
+    const minutes = minuteBlockOf(block);
+    const { corrupt } = await run({ kind: 'verify', inputs: minutes ? [block, minutes] : [block] }, 0);
+    const corruption = corrupt.get(0);
+    // It is built again, so nothing is lost.
+    if (corrupt.has(1) && history.isListed(block)) await this.minutes.drop(block);
     // The partition may have been dropped meanwhile.
     if (corruption === undefined || !history.isListed(block)) return;
     onCorrupt(corruption);

@@ -37,7 +37,12 @@ export class RangeTotals {
   }
 
   /** Adds the samples `from` to `to - 1`. @param resets the result of `findResets`. */
-  addSamples({ timestamps, values }: Series, resets: readonly number[], from: number, to: number): void {
+  addSamples(
+    { timestamps, values, counts }: Series,
+    resets: readonly number[],
+    from: number,
+    to: number,
+  ): void {
     if (from >= to) return;
     this.#open(timestamps[from] as number, values[from] as number);
     for (let i = firstAbove(resets, from); i < resets.length && (resets[i] as number) < to; i++)
@@ -50,7 +55,8 @@ export class RangeTotals {
       for (let i = from; i < to; i++) this.#addValue(values[i] as number, values[i] as number);
       this.work += to - from;
     }
-    this.#close(timestamps[to - 1] as number, values[to - 1] as number, to - from);
+    const count = counts === undefined ? to - from : (counts[to - 1] as number) - (counts[from - 1] ?? 0);
+    this.#close(timestamps[to - 1] as number, values[to - 1] as number, count);
   }
 
   /**

@@ -134,10 +134,12 @@ class RangeReducer {
       totals.addRollup(rollup);
     }
     this.work += STEP_WORK;
-    if (next === first) return this.#reduceSamples(from, to, endMs);
+    // The functions of the evaluator cannot count condensed samples.
+    const needsTotals = this.#samples.counts !== undefined && this.#use !== 'instant';
+    if (next === first && !needsTotals) return this.#reduceSamples(from, to, endMs);
     totals.addSamples(this.#samples, this.#resets, from, to);
     this.work += totals.work;
-    this.hasUsedExpired ||= first < this.#firstExact;
+    this.hasUsedExpired ||= first < Math.min(next, this.#firstExact);
     this.hasOmittedResets ||= this.#use === 'resets' && totals.hasUncountedFalls;
     return this.#use === 'instant' ? this.#select(totals, next - 1) : totals.result();
   }

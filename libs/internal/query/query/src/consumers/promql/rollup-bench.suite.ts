@@ -41,6 +41,7 @@ export class RollupBench extends TypedBench {
   flushGate: Promise<void> | undefined;
   /** While set, the steps of series deletions wait for it. */
   deletionGate: Promise<void> | undefined;
+  allowsMinutes = true;
   history: EmbeddedStore | RedisHistory | undefined;
   #sealed: SealedStore | undefined;
   #inFlight = 0;
@@ -65,10 +66,10 @@ export class RollupBench extends TypedBench {
   }
 
   /** Moves the settled history of the embedded store into blocks. */
-  async seal(): Promise<SealedStore> {
+  async seal(passes = 2): Promise<SealedStore> {
     this.#sealed ??= await this.#openBlocks();
     // A pass that seals does not compact.
-    for (let pass = 0; pass < 2; pass++) await this.#sealed.maintain();
+    for (let pass = 0; pass < passes; pass++) await this.#sealed.maintain();
     if (this.#sealed.problem !== undefined) throw this.#sealed.problem;
     return this.#sealed;
   }
@@ -78,7 +79,12 @@ export class RollupBench extends TypedBench {
     const sealed = await SealedStore.open({
       store: this.history as EmbeddedStore,
       partitionCount: partitions,
-      guards: { isAllowed: () => true, unflushedFrom: () => Infinity, knowsRoutes: () => true },
+      guards: {
+        isAllowed: () => true,
+        allowsMinutes: () => this.allowsMinutes,
+        unflushedFrom: () => Infinity,
+        knowsRoutes: () => true,
+      },
     });
     const settings = { rawRetentionMsOf: () => 0, historyRetentionMsOf: () => this.retentionSeconds * 1_000 };
     const peer = this.thread({}, this.local, { holdBlocks: () => sealed.history.hold() });

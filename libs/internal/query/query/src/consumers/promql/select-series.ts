@@ -10,13 +10,15 @@ import type {
 } from '@ringwatch/promql';
 import type { RangeReduction } from '@ringwatch/promql/internal';
 import { HOUR_MS, SYSTEM_JOB } from '@ringwatch/samples/internal';
+import { Condenser, type RangeFunction } from '@ringwatch/top-k/internal';
 import { rollupRequestOf, type RollupRequest } from '../../model/rollup-request.ts';
 import type { StoredQuery } from '../../port/fragment-batch.ts';
 import { selectDistinct, type DistinctOptions } from '../../select/select.ts';
 import type { SelectionObserver } from '../../select/series-joiner.ts';
-import type { SampleBatch } from '../../sources/batch.ts';
+import { createBatch, type Batch, type SampleBatch } from '../../sources/batch.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { SeriesRequest } from '../../sources/source.ts';
+import { CondensedJoiner } from './join-condensed.ts';
 import { reduceRollups } from './reduce-rollups.ts';
 import {
   findSubqueryNeeds,
@@ -51,25 +53,32 @@ export class StoredSeries implements SeriesSource {
   }
 
   selectTables(request: SelectRequest): AsyncGenerator<readonly (SeriesTable | Series)[]> {
-    return this.#read<SeriesTable | Series>(request, (batch) => (batch.table ? [batch.table] : batch.series));
+    const condenser = this.context.needsSamples ? undefined : createCondenser(request.reduction);
+    return this.#read<SeriesTable | Series>(
+      request,
+      (batch) => (batch.table ? [batch.table] : batch.series),
+      condenser,
+    );
   }
 
   async *#read<T>(
     request: SelectRequest,
     unpack: (batch: SampleBatch) => readonly T[],
+    condenser?: Condenser,
   ): AsyncGenerator<(T | Series)[]> {
     const { context } = this;
     const reduction = request.reduction as RangeReduction;
     const need = this.#findNeed(request);
     const statistic = need === 'any' || need === 'none' ? undefined : need;
     const rollups = need === 'none' ? undefined : requestRollups(request.reduction, statistic);
-    for await (const batches of selectDistinct(
-      context,
-      this.#toRequest(request, rollups),
-      this.#distinctOptions(),
-    )) {
+    const joiner = condenser && new CondensedJoiner(condenser, reduction.function === 'instant');
+    for await (const batches of selectDistinct(context, this.#toRequest(request, rollups), {
+      ...this.#distinctOptions(),
+      condenser,
+    })) {
       const inputs: (T | Series)[] = [];
-      for (const batch of batches) {
+      for (const selected of batches) {
+        const batch = joiner === undefined ? selected : joinBatch(selected, joiner);
         const own =
           batch.kind === 'samples'
             ? unpack(batch)
@@ -117,6 +126,29 @@ export class StoredSeries implements SeriesSource {
       onSplittable,
     };
   }
+}
+
+/** Only the kernels call `selectTables`, so its reduction is one of their functions. */
+function createCondenser(reduction: RangeReduction | undefined): Condenser | undefined {
+  if (reduction === undefined) return undefined;
+  const { ends, rangeMs } = reduction;
+  const name = reduction.function === 'instant' ? 'last_over_time' : (reduction.function as RangeFunction);
+  return new Condenser({
+    function: name,
+    steps: ends.count,
+    startMs: ends.startMs,
+    stepMs: ends.stepMs,
+    rangeMs,
+  });
+}
+
+function joinBatch(batch: Batch, joiner: CondensedJoiner): Batch {
+  if (batch.table !== undefined || !batch.series.some(({ condensed }) => condensed !== undefined))
+    return batch;
+  return createBatch(
+    batch,
+    batch.series.map((series) => joiner.join(series)),
+  );
 }
 
 function requestRollups(

@@ -2,9 +2,10 @@
 import {
   columnOf,
   compareByHost,
+  countRows,
   createSeriesId,
   toSampleSeries,
-  type BlockSeries,
+  type ScannedSeries,
   type SeriesId,
 } from '@ringwatch/history-blocks';
 import type { KeyedSeries } from '../../model/rolled-series.ts';
@@ -37,9 +38,8 @@ export async function* readBatches(
     const fallbacks = new FallbackRows(partition.read.keys, scan, found);
     for await (const decoded of partition.decode(scan, found)) {
       const all = await fallbacks.filter(decoded);
-      const samples = all.reduce((sum, { times }) => sum + times.length, 0);
-      context.countSamples(samples);
-      context.checkMemory(samples * SAMPLE_BYTES);
+      context.countSamples(all.reduce((sum, series) => sum + countRows(series), 0));
+      context.checkMemory(all.reduce((sum, { times }) => sum + times.length * SAMPLE_BYTES, 0));
       yield builder.build(all);
     }
     if (timed.size > 0) yield builder.finish();
@@ -70,7 +70,7 @@ class BatchBuilder {
     ).reverse();
   }
 
-  build(all: readonly BlockSeries[]): Batch[] {
+  build(all: readonly ScannedSeries[]): Batch[] {
     return this.#group(
       this.#owed.length === 0 ? all : all.flatMap((series) => [...this.#takeOwed(series.id), series]),
     );
@@ -80,13 +80,13 @@ class BatchBuilder {
     return this.#group(this.#owed.toReversed().map((id) => ({ id, ...NO_ROWS })));
   }
 
-  #takeOwed(next: SeriesId): BlockSeries[] {
+  #takeOwed(next: SeriesId): ScannedSeries[] {
     const due = this.#owed.splice(this.#owed.findLastIndex((id) => compareByHost(id, next) > 0) + 1);
     const earlier = due.filter((id) => compareByHost(id, next) < 0);
     return earlier.toReversed().map((id) => ({ id, ...NO_ROWS }));
   }
 
-  #group(all: readonly BlockSeries[]): Batch[] {
+  #group(all: readonly ScannedSeries[]): Batch[] {
     const batches: Batch[] = [];
     let series: KeyedSeries[] = [];
     for (const [i, one] of all.entries()) {
@@ -102,12 +102,12 @@ class BatchBuilder {
     return batches;
   }
 
-  #convert(series: BlockSeries): KeyedSeries {
-    const { id, times } = series;
+  #convert(series: ScannedSeries): KeyedSeries {
+    const { id, times, condensed } = series;
     const labels = this.partition.labelsOf(id);
-    if (id.origin === 'imported') return { labels, ...toSampleSeries(series) };
+    if (id.origin === 'imported') return { labels, condensed, ...toSampleSeries(series) };
     const timestamps = this.unit === 's' ? times : (this.#roundedTimes.get(times) ?? roundToMs(times));
     this.#roundedTimes.set(times, timestamps);
-    return { key: id.key, labels, ...presentSamples(timestamps, columnOf(series, 0)) };
+    return { key: id.key, labels, condensed, ...presentSamples(timestamps, columnOf(series, 0)) };
   }
 }

@@ -38,7 +38,7 @@ export class FallbackRows {
       const preferred = mayYield ? this.keys.preferredTo(key) : [];
       const selected =
         preferred.length === 0 ? series : withoutTimes(series, await this.#readTimes(hostId, preferred));
-      if (selected.times.length > 0) kept.push(selected);
+      if (selected === series || selected.times.length > 0) kept.push(selected);
     }
     return kept;
   }

@@ -3,10 +3,11 @@ import {
   BlockScan,
   REPORTS_KEY,
   type BlockReader,
-  type BlockSeries,
+  type Condensing,
   type FoundSeries,
   type LiveBlock,
   type PageQuery,
+  type ScannedSeries,
   type ScanOptions,
   type SeriesId,
 } from '@ringwatch/history-blocks';
@@ -20,6 +21,7 @@ import { listedValues, SeriesFilter } from '../../model/series-filter.ts';
 import { UP_KEY } from '../../model/up.ts';
 import type { ExpiredHost, ReportingHost, SealedPartition, SealedView } from '../../port/blocks-batch.ts';
 import { isTouchedBy } from '../../port/scan-batch.ts';
+import { SamplesNeeded } from '../claim-lost.ts';
 import type { SourceContext } from '../source-context.ts';
 import type { RegexMatchers } from '../regex-matchers.ts';
 import { followsCursor } from '../series-cursor.ts';
@@ -80,7 +82,8 @@ export class PartitionBlocks {
       wants: steps && isTouchedBy(steps),
       signal: context.signal,
       pause: (work) => context.checkpoint(work),
-      onFault: ({ name, startMs, endMs }, { code, detail }) => {
+      onFault: ({ name, resolution, startMs, endMs }, { code, detail }) => {
+        if (resolution === 'minute') throw new SamplesNeeded();
         const cause = code === 'data_loss' ? 'corrupt' : 'unavailable';
         // Gaps with the same text merge, so an outage gives one warning instead of one per block.
         const why = cause === 'corrupt' ? detail : detail.replace(name, 'history blocks');
@@ -103,7 +106,25 @@ export class PartitionBlocks {
   /** A scan holds decoded timestamps, so it must not outlive its partition's turn. */
   openScan(): BlockScan {
     const raw = this.blocks.filter(({ resolution }) => resolution === 'raw');
-    return new BlockScan(this.read.reader, raw, this.#options);
+    return new BlockScan(this.read.reader, raw, { ...this.#options, condensing: this.#createCondensing() });
+  }
+
+  /** Rollups have the time of expired samples, and later sources may have data from `sealedUntil` on. */
+  #createCondensing(): Condensing | undefined {
+    const { feedback, range, nowMs, sealedUntil } = this.read;
+    const { condenser } = feedback;
+    if (condenser === undefined) return undefined;
+    const rolledUntil = new Map(
+      this.rolledHosts.map(({ origin, hostId, rolled }) => [
+        origin + hostId,
+        rolledHours(rolled, range, nowMs).end,
+      ]),
+    );
+    const isOnlySource: Condensing['isOnlySource'] = ({ origin, hostId }, { firstMs, lastMs }) => {
+      const from = rolledUntil.size === 0 ? 0 : (rolledUntil.get(origin + hostId) ?? 0);
+      return from * 1_000 <= firstMs && lastMs < sealedUntil * 1_000;
+    };
+    return { condenser, isOnlySource };
   }
 
   /** Scans the rollups of all {@link rolledHosts}. @param hoursBefore widens the range. */
@@ -162,12 +183,12 @@ export class PartitionBlocks {
   }
 
   /** Decodes the series that follow the request's cursor. */
-  async *decode(scan: BlockScan, found: readonly FoundSeries[]): AsyncGenerator<BlockSeries[]> {
+  async *decode(scan: BlockScan, found: readonly FoundSeries[]): AsyncGenerator<ScannedSeries[]> {
     const { context, request } = this.read;
     try {
       yield* scan.read(found.filter(({ id }) => followsCursor(context, id, request.after)));
     } finally {
-      context.profile?.addBlocks(scan.blocks.length, scan.bytesRead);
+      context.profile?.addBlocks(scan.blocks.length, scan.bytesRead, scan.minuteRollupsRead);
     }
   }
 

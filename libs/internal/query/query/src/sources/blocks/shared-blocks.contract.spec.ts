@@ -50,6 +50,7 @@ async function openStorage() {
     partitionCount: PARTITIONS,
     clock: systemClock,
     documentOf: () => ({ path }),
+    allowsMinutes: () => true,
     addressOf: ({ bucket }) => ({ kind: 'folder', name: bucket, path }),
     onCorrupt: (detail) => expect.unreachable(detail),
   });

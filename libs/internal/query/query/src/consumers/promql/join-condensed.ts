@@ -1,0 +1,109 @@
+/** Joins the condensed runs of a series with its other samples, for one range function. */
+import type { Series } from '@ringwatch/promql';
+import { firstAbove, withoutMarkers } from '@ringwatch/promql/internal';
+import { mergeSeries } from '@ringwatch/samples';
+import type { Condensed, Condenser } from '@ringwatch/top-k/internal';
+import { coveredFromMs, coveredUntilMs, type KeyedSeries } from '../../model/rolled-series.ts';
+import { SamplesNeeded } from '../../sources/claim-lost.ts';
+
+/** Without `counts`, each sample stands for itself. */
+type Run = Omit<Condensed, 'counts'> & Partial<Condensed>;
+
+interface JoinedClock extends Omit<Condensed, 'values'> {
+  readonly runs: readonly Run[];
+}
+
+export class CondensedJoiner {
+  /** The series of a host usually have the same timestamps. */
+  #previous: JoinedClock | undefined;
+
+  /** @param keepsMarkers true for an instant selector. */
+  constructor(
+    private readonly condenser: Condenser,
+    private readonly keepsMarkers: boolean,
+  ) {}
+
+  /** @throws {SamplesNeeded} if a condensed run overlaps other data of the series. */
+  join(series: KeyedSeries): KeyedSeries {
+    const { key, labels, rolled, condensed } = series;
+    if (condensed === undefined) return series;
+    checkRollups(series);
+    if (this.keepsMarkers && series.stale !== undefined) {
+      const runs = interleave(series, condensed).filter(({ counts }) => counts !== undefined);
+      return { ...mergeSeries([series, ...runs.map((run) => ({ ...run, key }))]), labels, rolled };
+    }
+    const all = interleave(withoutMarkers(series), condensed);
+    // Rollups replace the samples that they cover, so these must keep their meaning.
+    const runs = rolled === undefined ? all.map((run) => this.#condense(run)) : all;
+    if (this.#previous === undefined || !haveSameClocks(this.#previous.runs, runs))
+      this.#previous = joinClocks(runs);
+    const { timestamps, counts } = this.#previous;
+    return { key, labels, timestamps, counts, values: joinValues(runs, timestamps.length), rolled };
+  }
+
+  #condense(run: Run): Run {
+    if (run.counts !== undefined) return run;
+    return this.condenser.condenseSamples(run.timestamps, run.values) ?? run;
+  }
+}
+
+function checkRollups({ rolled, condensed = [] }: KeyedSeries): void {
+  for (const rollup of rolled?.rollups ?? []) {
+    const overlaps = ({ timestamps }: Condensed): boolean =>
+      (timestamps[0] as number) <= coveredUntilMs(rollup) && coveredFromMs(rollup) <= lastOf(timestamps);
+    if (condensed.some(overlaps)) throw new SamplesNeeded();
+  }
+}
+
+/** Returns the condensed runs and the samples between them, in time order. */
+function interleave({ timestamps, values }: Series, condensed: readonly Condensed[]): Run[] {
+  const runs: Run[] = [];
+  let from = 0;
+  let reachedMs = -Infinity;
+  for (const run of condensed) {
+    const firstMs = run.timestamps[0] as number;
+    const to = firstAbove(timestamps, lastOf(run.timestamps));
+    if (firstMs <= reachedMs || (timestamps[to - 1] ?? -Infinity) >= firstMs) throw new SamplesNeeded();
+    if (from < to)
+      runs.push({ timestamps: timestamps.subarray(from, to), values: values.subarray(from, to) });
+    runs.push(run);
+    from = to;
+    reachedMs = lastOf(run.timestamps);
+  }
+  if (from === timestamps.length) return runs;
+  // The condenser recognises the timestamps of a host by their array.
+  if (from === 0) runs.push({ timestamps, values });
+  else runs.push({ timestamps: timestamps.subarray(from), values: values.subarray(from) });
+  return runs;
+}
+
+function haveSameClocks(a: readonly Run[], b: readonly Run[]): boolean {
+  return a.length === b.length && a.every(({ timestamps }, i) => timestamps === b[i]?.timestamps);
+}
+
+function joinClocks(runs: readonly Run[]): JoinedClock {
+  const length = runs.reduce((sum, run) => sum + run.timestamps.length, 0);
+  const timestamps = new Float64Array(length);
+  const counts = new Float64Array(length);
+  let at = 0;
+  for (const run of runs) {
+    const before = at === 0 ? 0 : (counts[at - 1] as number);
+    timestamps.set(run.timestamps, at);
+    for (let i = 0; i < run.timestamps.length; i++) counts[at++] = before + (run.counts?.[i] ?? i + 1);
+  }
+  return { runs, timestamps, counts };
+}
+
+function joinValues(runs: readonly Run[], length: number): Float64Array {
+  const values = new Float64Array(length);
+  let at = 0;
+  for (const run of runs) {
+    values.set(run.values, at);
+    at += run.values.length;
+  }
+  return values;
+}
+
+function lastOf(timestamps: Float64Array): number {
+  return timestamps[timestamps.length - 1] as number;
+}

@@ -1,0 +1,83 @@
+/** Reduces the frequent reports of a raw block to rollups of at most a minute. */
+import { isCounter } from '@ringwatch/metrics';
+import { addGaugeValue, rollupOfSample, roundSums, type Rollup } from '@ringwatch/metrics/internal';
+import type { BlockInfo } from '../format/block-index.ts';
+import { MINUTE_MS } from '../format/minute-blocks.ts';
+import { fromRollups } from '../format/rollup-rows.ts';
+import { ALL_TIME, columnOf, REPORTS_KEY, type BlockSeries } from '../format/series.ts';
+import type { BlockReader } from '../read/block-reader.ts';
+import { BlockScan } from '../read/block-scan.ts';
+import { readAllSeries } from './all-series.ts';
+
+/** With longer intervals, rollups would add more than a third to the size of the samples. */
+const INTERVAL_MS_MAX = 3_000;
+/** Two larger values could have an infinite sum. */
+const SUMMAND_MAX = Number.MAX_VALUE / MINUTE_MS;
+
+/** Ignores the block's tombstones, because a reader applies them to both blocks. */
+export async function* rollUpMinutes(reader: BlockReader, info: BlockInfo): AsyncGenerator<BlockSeries> {
+  const block = { ...info, tombstones: [] };
+  const hostIds = [...(await reader.hosts(block)).reported.keys()].sort();
+  const scan = new BlockScan(reader, [block], ALL_TIME);
+  const frequent = new Set<string>();
+  for await (const batch of scan.read(
+    await scan.find({ hostIds: { reported: hostIds }, names: [REPORTS_KEY] }),
+  ))
+    for (const { id, times } of batch) if (isFrequent(times)) frequent.add(id.hostId);
+  if (frequent.size === 0) return;
+  const accepts = ({ origin, hostId, key }: BlockSeries['id']): boolean =>
+    origin === 'reported' && key !== REPORTS_KEY && frequent.has(hostId);
+  for await (const series of readAllSeries(reader, [block], ALL_TIME, accepts)) {
+    const { times, columns } = fromRollups(splitIntoRollups(series));
+    yield {
+      id: { ...series.id, valueType: 'rollup' },
+      times: times.map((timeMs) => timeMs / 1_000),
+      columns,
+    };
+  }
+}
+
+/** Gaps do not count, so a host that was down for most of the block keeps its rollups. */
+function isFrequent(times: Float64Array): boolean {
+  let minutes = 0;
+  let untilMs = -Infinity;
+  for (const time of times) {
+    if (time * 1_000 <= untilMs) continue;
+    untilMs = minuteEndMs(time * 1_000);
+    minutes++;
+  }
+  return times.length * INTERVAL_MS_MAX >= minutes * MINUTE_MS;
+}
+
+/**
+ * Hot path. A fall of a counter begins a new rollup, so that rates need only the first and the last values.
+ * As in a query, NaN is no sample, and the first sample of a millisecond wins.
+ */
+function splitIntoRollups(series: BlockSeries): Rollup[] {
+  const { times } = series;
+  const values = columnOf(series, 0);
+  const ofCounter = isCounter(series.id.key);
+  const rollups: Rollup[] = [];
+  let open: Rollup | undefined;
+  let untilMs = -Infinity;
+  for (let row = 0; row < times.length; row++) {
+    const value = values[row] as number;
+    const timeMs = Math.round((times[row] as number) * 1_000);
+    if (Number.isNaN(value) || timeMs === open?.lastMs) continue;
+    const isHuge = Math.abs(value) > SUMMAND_MAX && Number.isFinite(value);
+    if (open === undefined || timeMs > untilMs || isHuge || (ofCounter && value < open.last)) {
+      open = rollupOfSample(timeMs, value);
+      untilMs = isHuge ? timeMs : minuteEndMs(timeMs);
+      rollups.push(open);
+    } else {
+      addGaugeValue(open, value);
+      open.lastMs = timeMs;
+    }
+  }
+  for (const rollup of rollups) if (rollup.count > 1) roundSums(rollup, ofCounter);
+  return rollups;
+}
+
+function minuteEndMs(timeMs: number): number {
+  return Math.ceil(timeMs / MINUTE_MS) * MINUTE_MS;
+}
