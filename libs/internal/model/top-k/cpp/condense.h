@@ -42,7 +42,7 @@ class Condenser {
     }
   }
 
-  // Adds the values `scaling(numbers[i])`, of which none is NaN. The scaling must be strictly increasing, so
+  // Adds the values `scaling(numbers[i])`, which are finite. The scaling must be strictly increasing, so
   // that only sums need it for every row.
   template <typename Scaling>
   void AddNumbers(const double* numbers, u32 count, const Scaling& scaling) {
@@ -134,7 +134,7 @@ class Condenser {
   bool has_overflow_ = false;
 };
 
-// Adds the only column of a chunk. Returns false if it has an absent value.
+// Adds the only column of a chunk. Returns false if a value is absent or not finite.
 inline bool AddColumn(Reader& from, const part::Slice& slice, Condenser& condenser) {
   static double numbers[part::kChunkRowsMax];
   const u32 head = from.Byte();
@@ -142,7 +142,7 @@ inline bool AddColumn(Reader& from, const part::Slice& slice, Condenser& condens
   if ((head & column::kHasGaps) != 0) return false;
   if ((head & 3) == column::kOther) {
     column::Read(from, head, numbers, slice.rows);
-    if (HasNaN(numbers, slice.rows)) return false;
+    if (!AreFinite(numbers, slice.rows)) return false;
     condenser.AddNumbers(numbers + slice.from, size, Unscaled{});
     return true;
   }
@@ -164,7 +164,7 @@ inline bool AddColumn(Reader& from, const part::Slice& slice, Condenser& condens
   return true;
 }
 
-// Adds the rows of the slices. Returns false if the part is corrupt, or has NaN or a staleness marker.
+// Adds the rows of the slices. Returns false if the part is corrupt, or has such a value or a marker.
 inline bool AddChunks(part::Chunks chunks, const part::Slice* slices, u32 count, Condenser& condenser) {
   for (const part::Slice* slice = slices; slice < slices + count; slice++) {
     const u32 mask = chunks.Open(slice->chunk);

@@ -106,7 +106,7 @@ EXPORT i32 condensePart(const u8* bytes, u32 length, const part::Slice* slices, 
 // As condensePart, for decoded values.
 EXPORT i32 condenseValues(const double* values, u32 rows, u32 mode, const u32* ends, u32* kept_rows,
                           double* kept_values) {
-  if (HasNaN(values, rows)) return -1;
+  if (!AreFinite(values, rows)) return -1;
   condense::Condenser condenser(static_cast<condense::Mode>(mode), ends, kept_rows, kept_values);
   condenser.AddNumbers(values, rows, condense::Unscaled{});
   return condenser.Count();

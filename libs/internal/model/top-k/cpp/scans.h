@@ -12,6 +12,16 @@ inline bool HasNaN(const double* values, u32 count) {
   return (found[0] | found[1]) != 0 || (i < count && IsNaN(values[i]));
 }
 
+inline bool AreFinite(const double* values, u32 count) {
+  u64x2 found = {};
+  u32 i = 0;
+  for (; i + 1 < count; i += 2) {
+    const f64x2 zeros = Load<f64x2>(values + i) * 0;
+    found |= (u64x2)(zeros != zeros);
+  }
+  return (found[0] | found[1]) == 0 && (i == count || IsFinite(values[i]));
+}
+
 // Whether any value is lower than its predecessor.
 inline bool HasFall(const double* values, u32 count) {
   u64x2 found = {};

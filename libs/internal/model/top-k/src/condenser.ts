@@ -20,6 +20,8 @@ export interface Condensed {
 const PIECE_ROWS_MIN = 6;
 
 interface Pieces {
+  /** Returns the time of a row in milliseconds. */
+  readonly timeAt: (row: number) => number;
   /** The row after each piece. */
   readonly ends: Int32Array;
   /** The kept rows of the latest series. */
@@ -32,7 +34,11 @@ export class Condenser {
   /** By the array of times. Null if its rows are not worth condensing. */
   readonly #pieces = new WeakMap<Float64Array, Pieces | null>();
 
-  constructor(private readonly spec: RangeSpec) {
+  /** @param truncatesTimes rounds down to milliseconds, so that steps in exact seconds keep their rows. */
+  constructor(
+    private readonly spec: RangeSpec,
+    readonly truncatesTimes = false,
+  ) {
     this.condensation = condensationOf(spec.function);
     this.#mode = CONDENSATIONS.indexOf(this.condensation);
   }
@@ -49,7 +55,7 @@ export class Condenser {
 
   /**
    * @param times of the part's rows, in units of `msPerUnit`.
-   * @returns undefined if the caller must decode the rows: they are few, corrupt, or have NaN or a marker.
+   * @returns undefined if the rows must be decoded: they are few, corrupt, not finite, or have a marker.
    */
   condensePart(part: PartRows, times: Float64Array, msPerUnit: number): Condensed | undefined {
     const pieces = this.#piecesOf(times, msPerUnit);
@@ -63,7 +69,7 @@ export class Condenser {
       this.#mode,
       ...loadPieces(kernel, pieces, times.length),
     );
-    return count < 0 ? undefined : takeKept(kernel, count, pieces, times, msPerUnit);
+    return count < 0 ? undefined : takeKept(kernel, count, pieces, times.length);
   }
 
   /** As {@link condensePart}, for decoded samples. */
@@ -75,14 +81,17 @@ export class Condenser {
     const input = kernel.heap + outputBytes(rows);
     kernel.doubles.set(values, input / 8);
     const count = kernel.call.condenseValues(input, rows, this.#mode, ...loadPieces(kernel, pieces, rows));
-    return count < 0 ? undefined : takeKept(kernel, count, pieces, timesMs, 1);
+    return count < 0 ? undefined : takeKept(kernel, count, pieces, rows);
   }
 
   #piecesOf(times: Float64Array, msPerUnit: number): Pieces | null {
     let pieces = this.#pieces.get(times);
     if (pieces === undefined) {
-      const ends = findPieceEnds(this.spec, times, msPerUnit);
-      pieces = ends === undefined || (msPerUnit > 1 && hasCloseTimes(times, 2 / msPerUnit)) ? null : { ends };
+      const round = this.truncatesTimes ? Math.floor : Math.round;
+      const timeAt = (row: number): number => round((times[row] as number) * msPerUnit);
+      const ends = findPieceEnds(this.spec, times.length, timeAt);
+      const mayRepeat = ends !== undefined && msPerUnit > 1 && hasCloseTimes(times, 2 / msPerUnit);
+      pieces = ends === undefined || mayRepeat ? null : { ends, timeAt };
       this.#pieces.set(times, pieces);
     }
     return pieces;
@@ -107,15 +116,14 @@ function takeKept(
   { heap, integers, doubles }: Kernel,
   count: number,
   pieces: Pieces,
-  times: Float64Array,
-  msPerUnit: number,
+  rows: number,
 ): Condensed {
-  const at = heap / 4 + 2 * times.length;
+  const at = heap / 4 + 2 * rows;
   if (pieces.clock === undefined || !hasRows(pieces.clock.counts, integers, at, count)) {
     pieces.clock = { timestamps: new Float64Array(count), counts: new Float64Array(count) };
     for (let i = 0; i < count; i++) {
       const row = integers[at + i] as number;
-      pieces.clock.timestamps[i] = Math.round((times[row] as number) * msPerUnit);
+      pieces.clock.timestamps[i] = pieces.timeAt(row);
       pieces.clock.counts[i] = row + 1;
     }
   }
@@ -130,13 +138,12 @@ function hasRows(counts: Float64Array, rows: Int32Array, at: number, count: numb
 }
 
 /** Splits the rows at each bound of a range. @returns undefined if that gives too many pieces. */
-function findPieceEnds(spec: RangeSpec, times: Float64Array, msPerUnit: number): Int32Array | undefined {
-  const timeAt = (row: number): number => Math.round((times[row] as number) * msPerUnit);
+function findPieceEnds(spec: RangeSpec, rows: number, timeAt: Pieces['timeAt']): Int32Array | undefined {
   const ends: number[] = [];
-  for (let row = 0; row < times.length;) {
-    if (ends.length + 1 > times.length / PIECE_ROWS_MIN) return undefined;
+  for (let row = 0; row < rows;) {
+    if (ends.length + 1 > rows / PIECE_ROWS_MIN) return undefined;
     const boundMs = Math.min(nextBound(spec, timeAt(row), 0), nextBound(spec, timeAt(row), spec.rangeMs));
-    let high = times.length;
+    let high = rows;
     for (row++; row < high;) {
       const middle = (row + high) >>> 1;
       if (timeAt(middle) > boundMs) high = middle;

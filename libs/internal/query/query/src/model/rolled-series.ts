@@ -30,7 +30,7 @@ export interface RolledSeries extends Series {
 /** `key` is the stored key, which lacks the host's labels in a report. */
 export interface KeyedSeries extends RolledSeries {
   readonly key: string;
-  /** Only for `Feedback.condenser`: they stand for further samples, in the order of their first times. */
+  /** Only for `Feedback.condenserOf`: they stand for further samples, in the order of their first times. */
   readonly condensed?: readonly Condensed[] | undefined;
 }
 

@@ -44,7 +44,8 @@ export async function selectMetrics(
   };
   const { hostIds, origin, scope } = group;
   const common = { ...toSpan(exactRange), exactRange, hostIds, origin, scope };
-  const feedback = { wants: sink.wants, acceptsRollups, isFull, onUncovered };
+  const condenserOf = origin === 'reported' ? sink.condensed?.condenserOf : undefined;
+  const feedback = { wants: sink.wants, condenserOf, acceptsRollups, isFull, onUncovered };
   const selectors =
     origin === 'imported'
       ? importedSelectors(request)

@@ -9,7 +9,7 @@ import type { BatchStream, Feedback, Listing, ListRequest, Reach, SeriesRequest 
 import { Planner } from './planner.ts';
 import { SeriesJoiner, type SelectionObserver } from './series-joiner.ts';
 
-export interface DistinctOptions extends SelectionObserver, Pick<Feedback, 'condenser'> {
+export interface DistinctOptions extends SelectionObserver, Pick<Feedback, 'condenserOf'> {
   /** Returns false for a stored series that the query must not see. It does not count towards the limit. */
   readonly filter?: ((hostId: string, labels: Labels) => boolean) | undefined;
 }
@@ -30,12 +30,12 @@ export async function* selectDistinct(
   options: DistinctOptions = {},
 ): BatchStream {
   const { matchers } = request;
-  const { filter, condenser } = options;
+  const { filter, condenserOf } = options;
   const derived = context.sources.derived.filter((source) => source.reachOf(context, matchers) !== undefined);
   const joiner = new SeriesJoiner(context, derived.includes(ALIAS_SOURCE), options);
   // A reported `up` is only an input of the computed `up`.
   const withoutUp: SeriesRequest = { ...request, reportedUp: 'excluded' };
-  for await (const batches of select(context, withoutUp, { condenser }))
+  for await (const batches of select(context, withoutUp, { condenserOf }))
     yield joiner.addStored(
       filter === undefined ? batches : batches.map((batch) => filterBatch(batch, filter)),
     );

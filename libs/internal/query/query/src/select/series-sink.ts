@@ -3,9 +3,11 @@ import { isCounter, STATS } from '@ringwatch/metrics';
 import { createRowRollup, readRow, type Rollup } from '@ringwatch/metrics/internal';
 import { firstAbove } from '@ringwatch/promql/internal';
 import type { Steps } from '@ringwatch/series-index';
+import type { Condensed, Condenser } from '@ringwatch/top-k/internal';
 import type { TimeRange } from '../model/expiry.ts';
 import type { KeyedSeries } from '../model/rolled-series.ts';
 import { REPORTS_KEY, seriesInSeconds, type Batch, type SummaryColumns } from '../sources/batch.ts';
+import { interleave } from './condensed-runs.ts';
 
 /** The work that one summary counts as, in samples. */
 const SUMMARY_WORK = 10;
@@ -18,6 +20,13 @@ export interface SeriesSink {
   addSamples(hostId: string, key: string, times: Float64Array, values: Float64Array): void;
   /** Adds the rollup of a window or an hour that starts at `time`. It is valid only during the call. */
   addSummary?(hostId: string, key: string, time: number, rollup: Rollup): void;
+  /** With it, some samples of reports arrive condensed. */
+  readonly condensed?:
+    | {
+        readonly condenserOf: (key: string) => Condenser;
+        add(hostId: string, key: string, run: Condensed): void;
+      }
+    | undefined;
   /** Returns false for a series whose samples the sink ignores. */
   readonly wants?: (hostId: string, key: string) => boolean;
   /** Receives the timestamps of all reports, including the reports without a selected series. */
@@ -78,8 +87,15 @@ function feedSeries(
   series: KeyedSeries,
   range: TimeRange,
 ): TimeRange | undefined {
-  const { key, timestamps: times, rolled } = series;
+  const { key, timestamps: times, rolled, condensed } = series;
   const values = withoutInfinities(series.values);
+  if (condensed !== undefined) {
+    for (const run of interleave({ timestamps: times, values }, condensed, 1_000)) {
+      if (run.counts === undefined) sink.addSamples(hostId, key, run.timestamps, run.values);
+      else sink.condensed?.add(hostId, key, run as Condensed);
+    }
+    return undefined;
+  }
   let unusable: TimeRange | undefined;
   let from = 0;
   for (const rollup of rolled?.rollups ?? []) {

@@ -130,8 +130,8 @@ export interface SummaryHints {
 
 /** The state of a running query. A source that returns no summaries may ignore it. */
 export interface Feedback {
-  /** Allows condensed runs, of the times for which no other source has data. */
-  readonly condenser?: Condenser | undefined;
+  /** Allows condensed runs of a series, in the times for which no other source has data. */
+  readonly condenserOf?: ((key: string) => Condenser) | undefined;
   /** Returns false for a series of reports that the consumer will ignore. */
   readonly wants?: ((hostId: string, key: string) => boolean) | undefined;
   /** Returns false for a series that its rollups cannot serve. */

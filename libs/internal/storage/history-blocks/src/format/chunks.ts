@@ -104,6 +104,7 @@ export interface DecodedClock extends Rows {
 export interface DecodeTarget {
   readonly length: number;
   readonly columns: (Float64Array | undefined)[];
+  readonly skipsTexts?: boolean | undefined;
 }
 
 /** @throws {RangeError} */
@@ -167,7 +168,7 @@ export function decodeValues(
     column: shared,
     width: width - shared,
   });
-  if (valueType !== 'report') return undefined;
+  if (valueType !== 'report' || target.skipsTexts === true) return undefined;
   const [distinct, numbers] = decodeDocument(part.subarray(textsAt, textsAt + size)) as [string[], number[]];
   return slices.flatMap(({ chunk, from, to }) =>
     Array.from({ length: to - from }, (_, i) =>

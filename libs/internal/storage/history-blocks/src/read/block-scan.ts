@@ -54,6 +54,8 @@ export interface ScanOptions extends RowRange {
   /** Called between steps, with their work in rows. */
   readonly pause?: ((work: number) => Promise<void> | undefined) | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** True if the caller needs no labels of reports. */
+  readonly skipsTexts?: boolean;
   /** With it, a scan of raw blocks condenses their segments, and reads minute blocks where it can. */
   readonly condensing?: Condensing | undefined;
 }
@@ -339,11 +341,11 @@ export class BlockScan {
     const { block, segment, clock, part } = fetched;
     if (block.resolution === 'minute') {
       this.minuteRollupsRead += clock.times.length;
-      return this.#decoding(block, () => condenseRollups(condensing.condenser, clock, part));
+      return this.#decoding(block, () => condenseRollups(condensing.condenserOf(segment.key), clock, part));
     }
     if (!isAlone || !this.#isIntact(fetched) || !condensing.isOnlySource(segment, segment.clock))
       return undefined;
-    return condenseSamples(condensing.condenser, segment, clock, part);
+    return condenseSamples(condensing.condenserOf(segment.key), segment, clock, part);
   }
 
   #isIntact({ block, segment }: LocatedSegment): boolean {
@@ -366,7 +368,7 @@ export class BlockScan {
   /** Hot path. Decodes consecutive segments into their final place. @returns undefined after a fault. */
   #decodeRun(id: SeriesId, run: readonly Fetched[]): BlockSeries | undefined {
     const { times, columns } = this.#joinClocks(run.map(({ clock }) => clock));
-    const target = { length: times.length, columns: [...columns] };
+    const target = { length: times.length, columns: [...columns], skipsTexts: this.options.skipsTexts };
     const texts: string[][] = [];
     let row = 0;
     for (const { block, clock, part } of run) {

@@ -6,7 +6,8 @@ import { hasChecksum, openPart } from '../format/part.ts';
 import { msPerUnit, VALUE_TYPES, type SeriesId } from '../format/series.ts';
 
 export interface Condensing {
-  readonly condenser: Condenser;
+  /** For an unknown key, it returns the condenser of most series. */
+  readonly condenserOf: (key: string) => Condenser;
   /** Whether the scanned blocks are the only source of the host's rows within the span. */
   isOnlySource(host: Pick<SeriesId, 'origin' | 'hostId'>, span: SpanMs): boolean;
 }

@@ -30,13 +30,15 @@ export async function chooseMinutes(
   scan: MinuteScan,
 ): Promise<MinuteChoice | undefined> {
   const block = minuteBlockOf(raw);
-  const { condensation } = scan.condensing.condenser;
+  const condenser = scan.condensing.condenserOf('');
+  const { condensation } = condenser;
   // Only the rollups of counters end at each fall.
   const lacksFalls = condensation === 'falls' && names?.every(isCounter) !== true;
   if (block === undefined || reported.length === 0 || lacksFalls || condensation === 'last-two')
     return undefined;
-  const wholeSpan = { firstMs: raw.startMs, lastMs: raw.endMs };
-  if (!keepsMinutes(scan, wholeSpan) || isExpiredIn(scan, raw)) return undefined;
+  if (condenser.truncatesTimes || !condenser.keepsIntervals(MINUTE_MS, raw.startMs, raw.endMs))
+    return undefined;
+  if (cutsMinute(scan, raw) || isExpiredIn(scan, raw)) return undefined;
   const neighbours = all.filter((one) => one !== raw && one.startMs < raw.endMs && raw.startMs < one.endMs);
   const [rolled, own, ...others] = await Promise.all(
     [block, raw, ...neighbours].map(async (one) => (await reader.hosts(one)).reported),
@@ -51,15 +53,12 @@ export async function chooseMinutes(
   return hostIds.length === 0 ? undefined : { block, hostIds };
 }
 
-/** Whether neither a range of the function nor the range of the scan cuts a minute within the span. */
-function keepsMinutes({ start, end, condensing }: MinuteScan, { firstMs, lastMs }: SpanMs): boolean {
-  // A scan begins and ends half a millisecond after the last time that it excludes or includes.
-  const cuts = (halfMs: number): boolean => {
-    const isInside = firstMs - 1 < halfMs && halfMs < lastMs + 1;
-    return isInside && Math.round(2 * halfMs) % (2 * MINUTE_MS) !== 1;
-  };
-  if (cuts(start * 1_000) || cuts(end * 1_000)) return false;
-  return condensing.condenser.keepsIntervals(MINUTE_MS, firstMs, lastMs);
+/** A scan begins and ends half a millisecond after the last time that it excludes or includes. */
+function cutsMinute({ start, end }: RangeSeconds, { startMs, endMs }: ReadableBlock): boolean {
+  return [start * 1_000, end * 1_000].some(
+    (boundMs) =>
+      startMs - 1 < boundMs && boundMs < endMs + 1 && Math.round(2 * boundMs) % (2 * MINUTE_MS) !== 1,
+  );
 }
 
 function isExpiredIn(

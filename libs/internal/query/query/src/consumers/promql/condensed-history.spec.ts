@@ -75,6 +75,7 @@ class Trial {
 
   /** @param tier the tier that serves whole minutes. */
   async #compare(phase: string, tier: Tier = 'either') {
+    await this.#compareSteps(phase);
     for (const name of FUNCTIONS) {
       for (const isAligned of [true, false]) {
         const metric = this.#pick(this.#pick([GAUGES, COUNTERS]));
@@ -93,6 +94,22 @@ class Trial {
           expect(usesMinutes, `wrong tier, ${context}`).toBe(true);
       }
     }
+  }
+
+  async #compareSteps(phase: string) {
+    const { bench } = this;
+    const name = this.#pick(['avg', 'min', 'max', 'last', 'increase']);
+    const request = { hostId: this.#pick(['a', 'b']), seconds: this.#pick([47, 120, 600]), function: name };
+    const start = this.#below(600);
+    const results = [];
+    for (const thread of [this.#thread, this.#oracle]) {
+      bench.monitor = bench.monitorOver(bench.local, {}, thread);
+      const { plain, stepSamples } = await bench.stepped(this.#origin, start, HOURS * HOUR, request);
+      results.push({ stepSamples, rows: plain.map(({ metrics }) => Object.entries(metrics)) });
+    }
+    const [actual, expected] = results;
+    if (name === 'avg' || name === 'increase') allowRounding(expected!.rows.map((values) => ({ values })));
+    expect(actual, `wrong result, seed ${this.seed}, ${phase}: ${JSON.stringify(request)}`).toEqual(expected);
   }
 
   #queryOf(name: string, metric: string, isAligned: boolean) {
@@ -176,7 +193,7 @@ class Trial {
 }
 
 interface Row {
-  values: [number, unknown][];
+  values: [unknown, unknown][];
 }
 
 /** All other results must have the same text, and so the same bits. */
@@ -217,7 +234,9 @@ test.each(
         return openScan.call(this);
       }),
   }),
-)('the trial finds the planted bug: %s', { tags: ['full'] }, async (_, plant) => {
+)('the trial finds the planted bug: %s', { tags: ['full'] }, async (bug, plant) => {
   plant();
-  await expect(runTrial(1)).rejects.toThrow('wrong result');
+  await expect(runTrial(1)).rejects.toThrow(
+    bug === 'a range may cut a minute' ? 'wrong tier' : 'wrong result',
+  );
 });

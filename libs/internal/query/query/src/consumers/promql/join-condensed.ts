@@ -1,13 +1,10 @@
 /** Joins the condensed runs of a series with its other samples, for one range function. */
-import type { Series } from '@ringwatch/promql';
-import { firstAbove, withoutMarkers } from '@ringwatch/promql/internal';
+import { withoutMarkers } from '@ringwatch/promql/internal';
 import { mergeSeries } from '@ringwatch/samples';
 import type { Condensed, Condenser } from '@ringwatch/top-k/internal';
 import { coveredFromMs, coveredUntilMs, type KeyedSeries } from '../../model/rolled-series.ts';
+import { interleave, type Run } from '../../select/condensed-runs.ts';
 import { SamplesNeeded } from '../../sources/claim-lost.ts';
-
-/** Without `counts`, each sample stands for itself. */
-type Run = Omit<Condensed, 'counts'> & Partial<Condensed>;
 
 interface JoinedClock extends Omit<Condensed, 'values'> {
   readonly runs: readonly Run[];
@@ -50,31 +47,10 @@ export class CondensedJoiner {
 function checkRollups({ rolled, condensed = [] }: KeyedSeries): void {
   for (const rollup of rolled?.rollups ?? []) {
     const overlaps = ({ timestamps }: Condensed): boolean =>
-      (timestamps[0] as number) <= coveredUntilMs(rollup) && coveredFromMs(rollup) <= lastOf(timestamps);
+      (timestamps[0] as number) <= coveredUntilMs(rollup) &&
+      coveredFromMs(rollup) <= (timestamps.at(-1) as number);
     if (condensed.some(overlaps)) throw new SamplesNeeded();
   }
-}
-
-/** Returns the condensed runs and the samples between them, in time order. */
-function interleave({ timestamps, values }: Series, condensed: readonly Condensed[]): Run[] {
-  const runs: Run[] = [];
-  let from = 0;
-  let reachedMs = -Infinity;
-  for (const run of condensed) {
-    const firstMs = run.timestamps[0] as number;
-    const to = firstAbove(timestamps, lastOf(run.timestamps));
-    if (firstMs <= reachedMs || (timestamps[to - 1] ?? -Infinity) >= firstMs) throw new SamplesNeeded();
-    if (from < to)
-      runs.push({ timestamps: timestamps.subarray(from, to), values: values.subarray(from, to) });
-    runs.push(run);
-    from = to;
-    reachedMs = lastOf(run.timestamps);
-  }
-  if (from === timestamps.length) return runs;
-  // The condenser recognises the timestamps of a host by their array.
-  if (from === 0) runs.push({ timestamps, values });
-  else runs.push({ timestamps: timestamps.subarray(from), values: values.subarray(from) });
-  return runs;
 }
 
 function haveSameClocks(a: readonly Run[], b: readonly Run[]): boolean {
@@ -102,8 +78,4 @@ function joinValues(runs: readonly Run[], length: number): Float64Array {
     at += run.values.length;
   }
   return values;
-}
-
-function lastOf(timestamps: Float64Array): number {
-  return timestamps[timestamps.length - 1] as number;
 }

@@ -74,7 +74,7 @@ export class StoredSeries implements SeriesSource {
     const joiner = condenser && new CondensedJoiner(condenser, reduction.function === 'instant');
     for await (const batches of selectDistinct(context, this.#toRequest(request, rollups), {
       ...this.#distinctOptions(),
-      condenser,
+      condenserOf: condenser && (() => condenser),
     })) {
       const inputs: (T | Series)[] = [];
       for (const selected of batches) {

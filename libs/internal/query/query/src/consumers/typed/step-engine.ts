@@ -8,7 +8,8 @@
  *    search for it. The limit also holds inside the range, because of rule 2.
  */
 import { isCounter, summarisedAs, type AggregationName } from '@ringwatch/metrics';
-import { AGGREGATIONS, type Aggregation, type Rollup } from '@ringwatch/metrics/internal';
+import { AGGREGATIONS, rollupOfSample, type Aggregation, type Rollup } from '@ringwatch/metrics/internal';
+import { Condenser, type Condensed, type RangeFunction } from '@ringwatch/top-k/internal';
 import type { TimeRange } from '../../model/expiry.ts';
 import { ceilHour, DAY_SECONDS, HOUR_SECONDS } from '../../model/hours.ts';
 import { selectMetrics, type MetricsRequest } from '../../select/select-metrics.ts';
@@ -28,6 +29,16 @@ const LOOK_BACKS = [
 /** Up to this number of hosts, the search reads their rollups instead of the summaries of all hosts. */
 const FEW_HOSTS = 256;
 const SERIES_WORK = 20;
+/** By aggregation: the range function that needs the same samples. */
+const CONDENSED_AS: Record<AggregationName, RangeFunction> = {
+  avg: 'avg_over_time',
+  min: 'min_over_time',
+  max: 'max_over_time',
+  last: 'last_over_time',
+  increase: 'increase',
+};
+
+const piece = rollupOfSample(0, 0);
 
 export interface StepQuery
   extends
@@ -54,7 +65,13 @@ export async function reduceSteps(context: QueryContext, query: StepQuery): Prom
   const acceptsRollups = (key: string): boolean =>
     summarisedAs(isCounter(key)).includes(query.aggregationOf(key));
   const request = { ...query, needed: query, acceptsRollups };
+  const mayCondense = !context.needsSamples && Number.isInteger(query.stepSeconds);
+  const condensed: SeriesSink['condensed'] = {
+    condenserOf: createCondensers(query),
+    add: (hostId, key, run) => seriesOf(hostId, key).addCondensed(run),
+  };
   await selectMetrics(context, request, {
+    condensed: mayCondense ? condensed : undefined,
     addReports: query.addReports,
     addIntervals: query.addIntervals,
     addSamples: (hostId, key, times, values) => seriesOf(hostId, key).addSamples(times, values),
@@ -66,6 +83,18 @@ export async function reduceSteps(context: QueryContext, query: StepQuery): Prom
     query.emit(first.key, first.step, first.increase(), first.hostId);
     await context.checkpoint(SERIES_WORK);
   }
+}
+
+function createCondensers({ stepSeconds, aggregationOf }: StepQuery): (key: string) => Condenser {
+  const stepMs = stepSeconds * 1_000;
+  // A range excludes its start, so it ends a millisecond before the next step.
+  const ranges = { startMs: -1, steps: Infinity, stepMs, rangeMs: stepMs };
+  const known: Partial<Record<AggregationName, Condenser>> = {};
+  return (key) => {
+    const name = aggregationOf(key);
+    known[name] ??= new Condenser({ ...ranges, function: CONDENSED_AS[name] }, true);
+    return known[name];
+  };
 }
 
 /** Passes each first step the samples that precede the range, searching back until it has one. */
@@ -142,6 +171,17 @@ class SeriesSteps {
     }
   }
 
+  addCondensed({ timestamps, values, counts }: Condensed): void {
+    for (let row = 0; row < values.length; row++) {
+      const time = (timestamps[row] as number) / 1_000;
+      piece.sum = values[row] as number;
+      piece.count = (counts[row] as number) - (row === 0 ? 0 : (counts[row - 1] as number));
+      if (time >= this.#boundary) this.#advance(time, piece.sum);
+      if (this.#name === 'avg') this.#aggregation.join(piece);
+      else this.#aggregation.add(piece.sum);
+    }
+  }
+
   addSummary(time: number, rollup: Rollup): void {
     if (time >= this.#boundary) this.#advance(time, rollup.first);
     this.#aggregation.join(rollup);
@@ -155,8 +195,8 @@ class SeriesSteps {
 
   #advance(time: number, value: number): void {
     const { stepSeconds } = this.query;
-    const [index, day] = [Math.floor(time / stepSeconds), Math.floor(time / DAY_SECONDS)];
-    const step = index * stepSeconds;
+    const day = Math.floor(time / DAY_SECONDS);
+    const step = Math.floor(time / stepSeconds) * stepSeconds;
     const isSameStep = step === this.#step;
     if (!isSameStep) this.#closeStep();
     if (this.#name === 'increase') {
@@ -166,7 +206,8 @@ class SeriesSteps {
         this.#aggregation = new AGGREGATIONS.increase();
       }
     }
-    [this.#step, this.#day] = [step, day];
+    this.#step = step;
+    this.#day = day;
     // The margin covers the rounding of a fractional step; crossing the boundary early is harmless.
     this.#boundary = Math.min(step + stepSeconds - 1e-3, (day + 1) * DAY_SECONDS);
   }

@@ -37,8 +37,8 @@ import { reduceSteps } from './step-engine.ts';
 
 /** A report's interval is a 32-bit field. */
 const INTERVAL_MS_MAX = 2 ** 32 - 1;
-/** The estimated memory of one value in a {@link StepTable}. */
-const VALUE_BYTES = 40;
+/** The estimated memory of one cell in a {@link StepTable}, with the room for its growth. */
+const CELL_BYTES = 16;
 
 export interface SteppedRequest extends GetMetricsRequest {
   readonly range: Range;
@@ -94,8 +94,9 @@ class StepTable {
     number,
     { readonly position: number; reports: number; lastTimestamp: number | undefined }
   >();
-  readonly #columns = new Map<string, Map<number, number>>();
-  #values = 0;
+  /** By key, and then by the position of the step. */
+  readonly #columns = new Map<string, number[]>();
+  #cells = 0;
 
   constructor(
     private readonly context: QueryContext,
@@ -114,7 +115,11 @@ class StepTable {
   }
 
   addReports(times: Float64Array): void {
-    for (const time of times) this.#count(time, 1, time);
+    for (let from = 0, to = 1; from < times.length; from = to++) {
+      const step = this.#stepOf(times[from] as number);
+      while (to < times.length && this.#stepOf(times[to] as number) === step) to++;
+      this.#count(times[from] as number, to - from, times[to - 1]);
+    }
   }
 
   addHours(hours: readonly SummaryColumns[]): void {
@@ -128,8 +133,12 @@ class StepTable {
     return rows.map(([, { reports, lastTimestamp }]) => ({ reports, lastTimestamp }));
   }
 
+  #stepOf(time: number): number {
+    return Math.floor(time / this.stepSeconds) * this.stepSeconds;
+  }
+
   #count(time: number, reports: number, lastTimestamp: number | undefined): void {
-    const step = Math.floor(time / this.stepSeconds) * this.stepSeconds;
+    const step = this.#stepOf(time);
     const row = this.#rows.get(step);
     if (row === undefined) this.#rows.set(step, { position: this.#rows.size, reports, lastTimestamp });
     else {
@@ -139,9 +148,17 @@ class StepTable {
   }
 
   set(key: string, step: number, value: number): void {
-    if ((this.#rows.get(step)?.position ?? Infinity) >= this.#pageSteps) return;
-    this.#columns.set(key, (this.#columns.get(key) ?? new Map<number, number>()).set(step, value));
-    this.context.checkMemory(++this.#values * VALUE_BYTES);
+    const position = this.#rows.get(step)?.position ?? Infinity;
+    if (position >= this.#pageSteps) return;
+    let column = this.#columns.get(key);
+    if (column === undefined) {
+      column = [];
+      this.#columns.set(key, column);
+    }
+    this.#cells += Math.max(0, position + 1 - column.length);
+    this.context.checkMemory(this.#cells * CELL_BYTES);
+    while (column.length < position) column.push(Number.NaN);
+    column[position] = value;
   }
 
   page(hostId: string): { readonly reports: Report[]; readonly nextStart: number | undefined } {
@@ -149,8 +166,8 @@ class StepTable {
     const schema = schemaOf([...this.#columns.keys()]);
     const columns = schema.keys.map((key) => this.#columns.get(key));
     const intervalMs = Math.min(Math.round(this.stepSeconds * 1_000), INTERVAL_MS_MAX);
-    const reports = steps.slice(0, this.#pageSteps).map((timestamp) => {
-      const values = packValues(columns.map((column) => column?.get(timestamp) ?? Number.NaN));
+    const reports = steps.slice(0, this.#pageSteps).map((timestamp, position) => {
+      const values = packValues(columns.map((column) => column?.[position] ?? Number.NaN));
       return { hostId, timestamp, intervalMs, labels: undefined, schema, values, late: false };
     });
     return { reports, nextStart: steps[reports.length] };

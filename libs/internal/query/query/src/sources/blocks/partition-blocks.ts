@@ -79,6 +79,7 @@ export class PartitionBlocks {
     const options: ScanOptions = {
       ...range,
       nowMs,
+      skipsTexts: true,
       wants: steps && isTouchedBy(steps),
       signal: context.signal,
       pause: (work) => context.checkpoint(work),
@@ -111,9 +112,10 @@ export class PartitionBlocks {
 
   /** Rollups have the time of expired samples, and later sources may have data from `sealedUntil` on. */
   #createCondensing(): Condensing | undefined {
-    const { feedback, range, nowMs, sealedUntil } = this.read;
-    const { condenser } = feedback;
-    if (condenser === undefined) return undefined;
+    const { request, feedback, range, nowMs, sealedUntil } = this.read;
+    const { condenserOf } = feedback;
+    // A choice between a key and its fallbacks needs the times of all rows.
+    if (condenserOf === undefined || (request.metrics?.length ?? 0) > 0) return undefined;
     const rolledUntil = new Map(
       this.rolledHosts.map(({ origin, hostId, rolled }) => [
         origin + hostId,
@@ -124,7 +126,7 @@ export class PartitionBlocks {
       const from = rolledUntil.size === 0 ? 0 : (rolledUntil.get(origin + hostId) ?? 0);
       return from * 1_000 <= firstMs && lastMs < sealedUntil * 1_000;
     };
-    return { condenser, isOnlySource };
+    return { condenserOf, isOnlySource };
   }
 
   /** Scans the rollups of all {@link rolledHosts}. @param hoursBefore widens the range. */

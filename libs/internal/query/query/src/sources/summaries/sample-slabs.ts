@@ -33,7 +33,9 @@ export async function* selectSlabs(
       exactRange,
       hostIds,
     })) {
-      hasSamples ||= batches.some(({ series }) => series.some(({ values }) => values.length > 0));
+      hasSamples ||= batches.some(({ series }) =>
+        series.some(({ values, condensed }) => values.length > 0 || condensed !== undefined),
+      );
       yield batches;
     }
     start = exactRange.end;
