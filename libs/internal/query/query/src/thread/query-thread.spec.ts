@@ -12,6 +12,9 @@ const EMPTY = {
   nowMs: 0,
 };
 
+/** Each batch counts as 50,000 samples, so this exceeds the work of the express slot. */
+const LONG_BATCHES = 1_200;
+
 /** Every read yields batches until it is closed. */
 function endlessReader() {
   const reads: { batches: number; isClosed: boolean }[] = [];
@@ -57,7 +60,7 @@ test('large queries wait for a slot, and a small query passes them', async () =>
   const thread = new QueryBench().thread({ concurrencyMax: 2 }, reader);
   const controllers = Array.from({ length: 6 }, () => new AbortController());
   for (const { signal } of controllers) ask(thread, { expression: 'a' }, signal).catch(() => undefined);
-  const far = () => reads.filter(({ batches }) => batches > 200);
+  const far = () => reads.filter(({ batches }) => batches > LONG_BATCHES);
   await vi.waitFor(() => expect(far().length).toBeGreaterThanOrEqual(2), { timeout: 10_000 });
   expect((await ask(thread, { expression: '1 + 1' })).data.result[1]).toBe('2');
   expect(far()).toHaveLength(2);
@@ -68,7 +71,7 @@ test('large queries wait for a slot, and a small query passes them', async () =>
 test('a large rule runs while queries hold all slots', async () => {
   const { reads, reader } = endlessReader();
   const thread = new QueryBench().thread({ concurrencyMax: 1 }, reader);
-  const far = () => reads.filter(({ batches }) => batches > 200);
+  const far = () => reads.filter(({ batches }) => batches > LONG_BATCHES);
   for (let i = 0; i < 2; i++) ask(thread, { expression: 'a' }).catch(() => undefined);
   await vi.waitFor(() => expect(far()).toHaveLength(1), { timeout: 10_000 });
   const rule = { expression: 'a', timeMs: 0, samplesMax: 1, templates: [], allowsQueries: false };

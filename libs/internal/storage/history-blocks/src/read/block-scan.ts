@@ -246,13 +246,10 @@ export class BlockScan {
       let batch: ScannedSeries[] = [];
       let work = 0;
       for (const one of step) {
-        const series = this.#condense(
-          one.id,
-          one.segments.flatMap((located) => fetched.get(located) ?? []),
-        );
-        const rows = countRows(series);
-        if (rows > 0) batch.push(series);
-        work += rows + SEGMENT_WORK * one.segments.length;
+        const segments = one.segments.flatMap((located) => fetched.get(located) ?? []);
+        const series = this.#condense(one.id, segments);
+        if (series.times.length > 0 || series.condensed !== undefined) batch.push(series);
+        work += workOf(series, segments) + SEGMENT_WORK * one.segments.length;
         if (work < BATCH_ROWS && one !== step.at(-1)) continue;
         if (batch.length > 0) yield batch;
         await this.options.pause?.(work);
@@ -412,6 +409,13 @@ export class BlockScan {
 /** The rows that a series has or stands for. */
 export function countRows({ times, condensed = [] }: ScannedSeries): number {
   return condensed.reduce((sum, { counts }) => sum + (counts.at(-1) as number), times.length);
+}
+
+/** In decoded rows. The kernels pass over a row three times faster, and a kept sample costs about as much. */
+function workOf({ times, condensed }: ScannedSeries, segments: readonly Fetched[]): number {
+  if (condensed === undefined) return times.length;
+  const read = segments.reduce((sum, { clock }) => sum + clock.times.length, 0);
+  return condensed.reduce((sum, { values }) => sum + values.length, times.length + read / 3);
 }
 
 function isBlockFault(error: unknown): error is Fault {
