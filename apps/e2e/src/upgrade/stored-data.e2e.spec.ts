@@ -51,7 +51,7 @@ const RELEASES_WITH_BACKUPS = [LAST_RELEASE, '0.3.0'];
  * The releases with an older cluster version. A migration from the single-broker release bootstraps a new
  * cluster, which starts finalised.
  */
-const UNFINALISED_RELEASES = new Set(['3ab8ab0', '0eb16cb', '0.2.0', '0.3.0']);
+const UNFINALISED_RELEASES = new Set(['3ab8ab0', '0eb16cb', '0.2.0', '0.3.0', '0.4.0']);
 
 const CASES: Case[] = [
   ...[LAST_RELEASE, ...RELEASES_BEFORE_VERSION_10].flatMap((release) =>
