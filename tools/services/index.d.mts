@@ -118,7 +118,9 @@ export function startConsulWithAcls(): Promise<ConsulWithAcls | Missing>;
 export function startConsulDataCenters(): Promise<ServerGroup | Missing>;
 export function startEtcd(options?: EtcdOptions): Promise<EtcdCluster | Missing>;
 /** The server accepts samples at `/api/v1/write`. */
-export function startVictoriaMetrics(options?: Pick<ServerOptions, 'args'>): Promise<Server | Missing>;
+export function startVictoriaMetrics(
+  options?: Pick<ServerOptions, 'args' | 'folder'>,
+): Promise<Server | Missing>;
 export function startNodeExporter(
   options?: Pick<ServerOptions, 'args'>,
 ): Promise<(Server & { readonly version: string }) | Missing>;

@@ -5,13 +5,14 @@ import { dataFolder, freePort, startProcess } from './server-process.mjs';
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Starts a single-node VictoriaMetrics with default settings and a fresh data directory.
+ * Starts a single-node VictoriaMetrics with default settings.
+ * @param options.folder a data directory that `stop` keeps; default a fresh one
  * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
  */
-export async function startVictoriaMetrics({ args = [] } = {}) {
+export async function startVictoriaMetrics({ args = [], folder } = {}) {
   const program = await findProgram('victoria-metrics');
   if (program.reason !== undefined) return program;
-  const data = await dataFolder(undefined, 'victoria-metrics');
+  const data = await dataFolder(folder, 'victoria-metrics');
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
   const server = await startProcess({

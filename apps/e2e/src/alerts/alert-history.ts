@@ -9,6 +9,8 @@ export interface ApiRule {
   readonly lastEvaluation: string;
   /** The duration of the last evaluation, in seconds. */
   readonly evaluationTime: number;
+  /** Only ringwatch reports it. */
+  readonly samplesRead?: number;
   readonly alerts: readonly {
     readonly labels: Labels;
     readonly annotations: Labels;

@@ -1,5 +1,5 @@
 /** Synthetic agents and node exporters. A value is a cheap function of its host, series and step. */
-import type { Labels } from '@ringwatch/metrics';
+import { formatSeriesKey, type Labels } from '@ringwatch/metrics';
 
 /** `level` is constant for a series, and `noise` differs for each sample. Both are 31-bit integers. */
 type Curve = (level: number, noise: number, step: number) => number;
@@ -61,21 +61,26 @@ function common(prefix: string, cores: number): SeriesModel[] {
 
 const everyThird = (curve: Curve) => (i: number) => (i % 3 === 0 ? curve : zero);
 
+/** An agent has 158 series, and 8 more for each core. */
+export function createAgentModel(cores: number): HostModel {
+  return {
+    job: 'ringwatch',
+    intervalMs: 1_000,
+    load: 'load1',
+    series: [
+      ...common('', cores),
+      { name: 'memory_total_bytes', labels: {}, curve: size },
+      { name: 'memory_available_bytes', labels: {}, curve: free },
+      ...family('filesystem_available_bytes', 'mountpoint', 3, () => free),
+      ...family('process_group_cpu_ratio', 'name', 10, () => load),
+      ...family('meminfo_bytes', 'field', 50, everyThird(free)),
+      ...family('netstat_total', 'field', 80, everyThird(events)),
+    ],
+  };
+}
+
 /** 190 series every second. */
-export const AGENT: HostModel = {
-  job: 'ringwatch',
-  intervalMs: 1_000,
-  load: 'load1',
-  series: [
-    ...common('', 4),
-    { name: 'memory_total_bytes', labels: {}, curve: size },
-    { name: 'memory_available_bytes', labels: {}, curve: free },
-    ...family('filesystem_available_bytes', 'mountpoint', 3, () => free),
-    ...family('process_group_cpu_ratio', 'name', 10, () => load),
-    ...family('meminfo_bytes', 'field', 50, everyThird(free)),
-    ...family('netstat_total', 'field', 80, everyThird(events)),
-  ],
-};
+export const AGENT = createAgentModel(4);
 
 /** 1,000 series every 15 s. */
 export const EXPORTER: HostModel = {
@@ -95,7 +100,7 @@ export const EXPORTER: HostModel = {
 };
 
 /** A multiplicative hash with two rounds. */
-function scramble(seed: number): number {
+export function scramble(seed: number): number {
   const once = Math.imul(seed ^ (seed >>> 15), 0x2c1b3c6d);
   const twice = Math.imul(once ^ (once >>> 12), 0x297a2d39);
   return (twice ^ (twice >>> 15)) >>> 1;
@@ -104,6 +109,13 @@ function scramble(seed: number): number {
 export function valueOf(model: HostModel, host: number, series: number, step: number): number {
   const level = scramble(1 + host * model.series.length + series);
   return (model.series[series] as SeriesModel).curve(level, scramble(level + step), step);
+}
+
+/** Returns the keys in the model's order. The names of its processes give each real agent its own schema. */
+export function listReportKeys({ series }: HostModel, host: number): string[] {
+  return series.map(({ name, labels }) =>
+    formatSeriesKey(name, labels['name'] === 'name0' ? { name: `service${host}` } : labels),
+  );
 }
 
 export function hostIdOf(host: number): string {

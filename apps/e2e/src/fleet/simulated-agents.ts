@@ -1,7 +1,7 @@
 /** Agents without a machine: each has its own connection and schema, and sends a backlog in batches. */
 import { IngestStream, type IngestStreamOptions } from '@ringwatch/broker-client';
-import { formatSeriesKey, schemaOf, type Report, type Schema } from '@ringwatch/metrics';
-import { AGENT, hostIdOf, rackOf, valueOf } from './host-models.ts';
+import { schemaOf, type Report, type Schema } from '@ringwatch/metrics';
+import { AGENT, hostIdOf, listReportKeys, rackOf, valueOf } from './host-models.ts';
 
 const BATCH_REPORTS_MAX = 100;
 /** One thread cannot complete the handshakes of all agents within their timeouts. */
@@ -45,10 +45,7 @@ export class ReportSource {
   constructor(host: number, firstMs: number) {
     this.#host = host;
     this.#firstMs = firstMs;
-    // The names of its processes give each real agent its own schema.
-    const keys = AGENT.series.map(({ name, labels }) =>
-      formatSeriesKey(name, labels['name'] === 'name0' ? { name: `service${host}` } : labels),
-    );
+    const keys = listReportKeys(AGENT, host);
     this.#schema = schemaOf(keys.toSorted());
     const positions = new Map(keys.map((key, i) => [key, i]));
     this.#columns = this.#schema.keys.map((key) => positions.get(key) as number);

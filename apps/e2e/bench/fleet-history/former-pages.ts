@@ -1,0 +1,65 @@
+/** The requests of the pages of release 0.4.0, which has no library that builds them. */
+import { alignSteps, hostFilters, stepFor } from '@ringwatch/dashboards/internal/pages';
+import { importFrom } from './checkout.ts';
+import { queryRange, queryRanking, type Page } from './client.ts';
+import { GROUP_LABEL } from './history.ts';
+import { hostPage, TOP_HOSTS, type View } from './pages.ts';
+
+const LARGE_HOSTS = 300;
+const INSTANT_STEP_MAX_SECONDS = 15;
+const TOP = { points: 120, intervalSeconds: 30, earlierHosts: 1_000, shiftsPerRange: 15 };
+
+function formatWindow(step: number, intervalSeconds: number): string {
+  return `${Math.max(60, step + intervalSeconds, 4 * intervalSeconds)}s`;
+}
+
+/** Returns the four queries of the fleet page: the median, the 95th percentile, the worst, and the groups. */
+export function formerFleetCharts(view: View): Page[] {
+  const step = stepFor(view.end - view.start);
+  const rate = (matchers: string): string =>
+    `${step <= INSTANT_STEP_MAX_SECONDS ? 'irate' : 'rate'}(cpu_seconds_total${matchers}[${formatWindow(step, 1)}])`;
+  const idle = rate('{mode=~"idle|iowait"}');
+  const busyBy = (by: string): string =>
+    view.hostCount > LARGE_HOSTS
+      ? `clamp_min(1 - sum by (${by}) (avg by (${by}, mode) (${idle})), 0)`
+      : `1 - sum by (${by}) (${idle}) / (sum by (${by}) (${rate('')}) > 0)`;
+  const queries = [
+    `quantile(0.5, ${busyBy('instance')})`,
+    `quantile(0.95, ${busyBy('instance')})`,
+    `max(${busyBy('instance')})`,
+    `avg by (${GROUP_LABEL}) (${busyBy(`instance, ${GROUP_LABEL}`)})`,
+  ];
+  const steps = alignSteps(view, step);
+  return queries.map((query) => (endpoint, signal) => queryRange(endpoint, { query, ...steps }, signal));
+}
+
+export function formerFleetPage(view: View): Page {
+  const charts = formerFleetCharts(view);
+  return (endpoint) => Promise.all(charts.map((chart) => chart(endpoint)));
+}
+
+/** The expressions come from the checkout's own library of measures. */
+export async function formerTopPage(view: View, checkout: string): Promise<Page> {
+  const { measureExpr, MEASURE_BY_ID } = await importFrom(checkout, '@ringwatch/host-measures');
+  const step = stepFor(view.end - view.start, TOP.points);
+  const window = formatWindow(step, TOP.intervalSeconds);
+  const expr = measureExpr(MEASURE_BY_ID.cpu, { window });
+  const ranking = (k: number, shift: number): string => {
+    const range = { k: `${k}`, start: `${view.start - shift}`, end: `${view.end - shift}` };
+    const parameters = { expr, function: 'avg', together: 'max', order: 'top', ...range };
+    return `/api/v1/top?${new URLSearchParams(parameters).toString()}`;
+  };
+  const current = ranking(TOP_HOSTS, 0);
+  const earlier = ranking(TOP.earlierHosts, stepFor(view.end - view.start, TOP.shiftsPerRange));
+  return async (endpoint) => {
+    const [hostIds] = await Promise.all([queryRanking(endpoint, current), queryRanking(endpoint, earlier)]);
+    for (const hosts of hostFilters(hostIds)) {
+      const query = measureExpr(MEASURE_BY_ID.cpu, { window, hosts });
+      await queryRange(endpoint, { query, ...alignSteps(view, step) });
+    }
+  };
+}
+
+export function formerHostPage(view: View): Page {
+  return hostPage(view, false);
+}
