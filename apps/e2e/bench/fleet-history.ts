@@ -1,6 +1,6 @@
 /**
  * The CPU that the pages cost over hours and days of a fleet whose agents report every second, and the
- * latency of a rule beside such pages. One broker and one gateway serve the history.
+ * latency of a rule beside such pages.
  *
  * 1. The history ends at 12:35 on the servers' shifted clocks. With the embedded store, the broker receives
  *    the last 95 minutes, and one report per earlier window. The earlier hours are then written as raw blocks
@@ -23,6 +23,8 @@
  *   --queried-only       Only the host of the host page has the series that the other rows do not read
  *   --irregular          Adds restarts, gaps, jitter in the timestamps, and dips of the iowait counters
  *   --redis              Stores the history in Redis, without a bucket
+ *   --bucket             With --redis: moves the history to a bucket in Redis before the rows
+ *   --brokers 1          Further brokers join before the rows
  *   --victoria           Compares with VictoriaMetrics
  *   --baseline CHECKOUT  Compares with another built checkout
  *   --data FOLDER        Keeps the data for later runs
@@ -86,6 +88,8 @@ const { values: flags } = parseArgs({
     'queried-only': { type: 'boolean', default: false },
     irregular: { type: 'boolean', default: false },
     redis: { type: 'boolean', default: false },
+    bucket: { type: 'boolean', default: false },
+    brokers: { type: 'string', default: '1' },
     victoria: { type: 'boolean', default: false },
     baseline: { type: 'string' },
     data: { type: 'string' },
@@ -102,6 +106,11 @@ const baseline = flags.baseline === undefined ? undefined : resolve(ROOT, flags.
 const dataFolder = createDataFolder();
 const shape = { ...size, isQueriedOnly: flags['queried-only'], isIrregular: flags.irregular };
 const history = new History(shape, readEnd());
+const deployment = {
+  hasRules: flags.browser !== undefined,
+  hasBucket: flags.bucket,
+  brokers: Number(flags.brokers),
+};
 /** By name. This checkout is the first. */
 const systems = new Map<string, ServedSystem>();
 let victoria: Victoria | undefined;
@@ -144,8 +153,7 @@ async function startServers(): Promise<void> {
     printFigures('disk of all blocks', 'bytes per sample', sizes);
   }
   if (flags.victoria) victoria = await openVictoria(history, join(dataFolder, 'victoria'));
-  for (const { name, subject, stage } of prepared)
-    systems.set(name, await serve(subject, stage, flags.browser !== undefined));
+  for (const { name, subject, stage } of prepared) systems.set(name, await serve(subject, stage, deployment));
 }
 
 async function listContenders(row: Row, view: pages.View): Promise<Contender[]> {

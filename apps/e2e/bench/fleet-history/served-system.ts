@@ -1,13 +1,17 @@
-/** A copy of a prepared folder, served by a broker, a gateway and a config-sync. */
+/** A copy of a prepared folder, served by brokers, a gateway and a config-sync. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BUILT_IN_RULES } from '@ringwatch/alerting';
 import { settledUntilMs } from '@ringwatch/history-blocks';
 import type { ChildApp } from '@ringwatch/testing';
+import { freePort } from '../../../../tools/services/index.mjs';
 import { configure } from '../../src/chaos/configuration.ts';
+import { settled } from '../../src/cluster/cluster-state.ts';
+import { until } from '../../src/until.ts';
 import { countStoredReports, type Endpoint } from './client.ts';
 import { resume, type Subject } from './stages.ts';
+import type { System } from './system.ts';
 
 export interface ServedSystem extends Endpoint {
   /** The processes that serve a query. */
@@ -20,9 +24,19 @@ export interface ServedSystem extends Endpoint {
   checkClock(): void;
 }
 
+export interface Deployment {
+  /** Whether the built-in rules run. */
+  readonly hasRules: boolean;
+  /** Whether the history moves to a bucket in Redis. */
+  readonly hasBucket: boolean;
+  /** The further brokers join the first, and copy its history. */
+  readonly brokers: number;
+}
+
 /** @throws unless a query finds every report of the history. */
-export async function serve(subject: Subject, stage: string, hasRules: boolean): Promise<ServedSystem> {
+export async function serve(subject: Subject, stage: string, deployment: Deployment): Promise<ServedSystem> {
   const { history } = subject;
+  const { hasRules, hasBucket } = deployment;
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fleet-history-'));
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
   const { system, nowMs } = await resume(subject, stage, folder);
@@ -30,18 +44,21 @@ export async function serve(subject: Subject, stage: string, hasRules: boolean):
   // A constant replaces each built-in rule, because the hosts have stopped reporting.
   for (const { key } of hasRules ? [] : BUILT_IN_RULES)
     await configure(configSync, `alert-rules/${key}`, { expression: 'vector(0) > 0', severity: 'info' });
-  const broker = await system.startBroker([`--consul-url=${configSync.http}`]);
-  const gatewayFlags = [`--brokers=${broker.grpc}`, '--no-evaluate-rules'];
+  const brokers = await startBrokers(system, deployment.brokers, [`--consul-url=${configSync.http}`]);
+  const broker = brokers[0] as ChildApp;
+  if (hasBucket) await useBucket(configSync);
+  const gatewayFlags = [...brokers.map(({ grpc }) => `--brokers=${grpc}`), '--no-evaluate-rules'];
   const gateway = await system.startApp('visualization-gateway', gatewayFlags);
   const endpoint = { url: gateway.http, prometheusUrl: `${gateway.http}/prometheus` };
   const found = await countStoredReports(endpoint, history);
   const expected = history.hosts.reduce((sum, host) => sum + history.countReports(host), 0);
   if (found !== expected) throw new Error(`a query of ${stage} found ${found} of ${expected} reports`);
-  // The broker loads its head meanwhile.
-  await system.settle(broker);
+  // The gateway rotates its queries, and a broker loads its head after the first.
+  for (let i = 1; i < brokers.length; i++) await countStoredReports(endpoint, history);
+  await Promise.all(brokers.map((one) => system.settle(one)));
   return {
     ...endpoint,
-    pids: [broker, gateway, system.redis].flatMap((server) => server?.pid ?? []),
+    pids: [...brokers, gateway, system.redis].flatMap((server) => server?.pid ?? []),
     broker,
     configSync,
     nowMs,
@@ -50,4 +67,32 @@ export async function serve(subject: Subject, stage: string, hasRules: boolean):
       throw new Error('the run has lasted until the sealing of the next hour: select fewer rows with --rows');
     },
   };
+}
+
+async function startBrokers(system: System, count: number, flags: readonly string[]): Promise<ChildApp[]> {
+  if (count === 1) return [await system.startBroker(flags)];
+  const ports = await Promise.all(Array.from({ length: count }, () => freePort()));
+  const brokers: ChildApp[] = [];
+  for (const [i, port] of ports.entries()) {
+    const own = [
+      `--cluster-port=${port}`,
+      `--raft-port=${await freePort()}`,
+      `--peers=127.0.0.1:${ports[i === 0 ? 1 : 0]}`,
+    ];
+    brokers.push(await system.startBroker([...flags, ...own], i === 0 ? undefined : `broker-${i + 1}`));
+  }
+  await settled(brokers[0] as ChildApp, count);
+  return brokers;
+}
+
+async function useBucket(configSync: ChildApp): Promise<void> {
+  const bucket = { kind: 'redis', storageCluster: 'main' };
+  const isAccepted = (): Promise<boolean> =>
+    configure(configSync, 'buckets/history', bucket).then(
+      () => true,
+      () => false,
+    );
+  // A broker that has just started may not have reported its cluster version.
+  await until('the document of the bucket', isAccepted);
+  await configure(configSync, 'routes/all', { hosts: '*', storageCluster: 'main', bucket: 'history' });
 }

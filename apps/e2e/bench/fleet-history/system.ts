@@ -10,7 +10,7 @@ import { scrape } from '../../src/scrape.ts';
 import { until } from '../../src/until.ts';
 
 export const PARTITIONS = 16;
-const BROKER_FLAGS = [`--partitions=${PARTITIONS}`, '--grpc-port=0', '--cluster-port=0', '--raft-port=0'];
+const BROKER_FLAGS = [`--partitions=${PARTITIONS}`, '--grpc-port=0'];
 /** A broker begins a pass of its maintenance 10 s after the previous one. This time spans two passes. */
 const QUIET_SECONDS = 22;
 /** A broker without work uses about half of this. */
@@ -55,22 +55,22 @@ export class System {
     return new System(options, options.hasRedis ? await required(startRedis({ folder })) : undefined);
   }
 
-  async startApp(name: string, flags: readonly string[]): Promise<ChildApp> {
+  async startApp(name: string, flags: readonly string[], instance = name): Promise<ChildApp> {
     const { checkout, folder, clockEnv } = this.#options;
     const app = await ChildApp.start({
       main: join(checkout, 'apps', name, 'bundle/main.js'),
-      args: ['--http-port=0', `--data-dir=${join(folder, name)}`, ...flags],
+      args: ['--http-port=0', `--data-dir=${join(folder, instance)}`, ...flags],
       under: ['env', ...Object.entries(clockEnv).map((pair) => pair.join('='))],
-      log: join(folder, `${name}.log`),
+      log: join(folder, `${instance}.log`),
     });
     this.#apps.push(app);
     await until(`a ready ${name}`, async () => (await fetch(`${app.http}/readyz`)).ok);
     return app;
   }
 
-  startBroker(flags: readonly string[]): Promise<ChildApp> {
+  startBroker(flags: readonly string[], instance?: string): Promise<ChildApp> {
     const store = this.redis === undefined ? [] : [`--redis-url=${this.redis.url}`];
-    return this.startApp('broker', [...BROKER_FLAGS, ...store, ...flags]);
+    return this.startApp('broker', [...BROKER_FLAGS, ...store, ...flags], instance);
   }
 
   /** Waits until the broker has been idle, with the same blocks, for longer than a pass of its maintenance. */
@@ -81,10 +81,18 @@ export class System {
       const blockBytes = sumBlockBytes(folder);
       await delay(QUIET_SECONDS * 1_000);
       const cores = (cpuSecondsOf(broker.pid) - cpuSeconds) / QUIET_SECONDS;
-      const names = ['ringwatch_sealing_failing', 'ringwatch_sealing_backlog_seconds'];
-      const [failing, backlog] = await scrape(broker.http, ...names);
+      const names = [
+        'ringwatch_sealing_failing',
+        'ringwatch_sealing_backlog_seconds',
+        'ringwatch_bucket_backlog_seconds',
+      ];
+      const [failing, ...backlogs] = await scrape(broker.http, ...names);
       if (failing !== 0) throw new Error(`the maintenance fails:\n${broker.lines.slice(-5).join('\n')}`);
-      return cores < QUIET_CORES && backlog === 0 && sumBlockBytes(folder) === blockBytes;
+      return (
+        cores < QUIET_CORES &&
+        backlogs.every((seconds) => seconds === 0) &&
+        sumBlockBytes(folder) === blockBytes
+      );
     };
     await until("the end of the broker's background work", isQuiet, { timeoutMs: SETTLE_TIMEOUT_MS });
   }
