@@ -170,6 +170,16 @@ describe('REST', () => {
     });
   });
 
+  test('steps in columns have a value or null for each report', async () => {
+    const wide = [report('wide', 10, { a: 1, b: -0 }), report('wide', 11, { a: 2, c: 3 })];
+    const usual = broker.reports.splice(0, Infinity, ...wide);
+    const { body } = await get('/api/v1/metrics?host=wide&start=5&end=20&step=1&closed=end&layout=columns');
+    broker.reports.splice(0, Infinity, ...usual);
+    expect(broker.asked).toMatchObject({ steps: { closedAtEnd: true } });
+    expect(body['columns']).toEqual({ a: [1, 2], b: [-0, null], c: [null, 3] });
+    expect(body['reports']).toEqual([10, 11].map((timestamp) => ({ timestamp, metrics: {} })));
+  });
+
   test('a value of -0 is returned as -0', async () => {
     broker.reports.push(report('minus', 10, { load1: -0 }));
     const answer = await fetch(`${app.http}/api/v1/metrics?host=minus&at=10`);
@@ -213,6 +223,7 @@ describe('REST', () => {
     ['half a range', '/api/v1/metrics?host=a&start=1'],
     ['a range that ends before it starts', '/api/v1/metrics?host=a&start=2&end=1'],
     ['no host', '/api/v1/metrics?at=1'],
+    ['columns without steps', '/api/v1/metrics?host=a&start=1&end=2&layout=columns'],
     ['two functions in one', '/api/v1/metrics?host=a&start=1&end=2&step=1&aggregate=a=max,b=min'],
     ['no metric', '/api/v1/aggregate?start=1&end=2'],
     ['an unknown function', '/api/v1/aggregate?metric=a&start=1&end=2&function=median'],
@@ -258,7 +269,7 @@ describe('REST', () => {
     const paths = body['paths'] as Record<string, { get: { parameters?: { name: string }[] } }>;
     expect(body['openapi']).toBe('3.1.0');
     expect(paths['/api/v1/metrics']?.get.parameters?.map(({ name }) => name)).toEqual(
-      'host at start end metrics step aggregate limit explain nocache'.split(' '),
+      'host at start end metrics step aggregate limit closed layout explain nocache'.split(' '),
     );
     const registered = app.routes
       .map(({ url }) => url.replaceAll(/:(\w+)/g, '{$1}'))

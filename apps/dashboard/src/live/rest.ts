@@ -58,15 +58,28 @@ export interface MetricsQuery {
 }
 
 /** One page of a host's reports, oldest first. @throws {Problem} */
-export function getMetrics(
+export async function getMetrics(
   hostId: string,
   { start, end, names, stepSeconds }: MetricsQuery,
   signal: AbortSignal,
 ): Promise<MetricsPage> {
   const query = new URLSearchParams({ host: hostId, start: String(start), end: String(end) });
-  if (stepSeconds > 0) query.set('step', String(stepSeconds));
+  if (stepSeconds > 0) {
+    query.set('step', String(stepSeconds));
+    query.set('layout', 'columns');
+  }
+  // Hourly rollups serve steps that include their start, and minute rollups steps that include their end.
+  if (stepSeconds % 60 === 0 && stepSeconds % 3_600 !== 0) query.set('closed', 'end');
   for (const name of names) query.append('metrics', name);
-  return getJson<MetricsPage>(`/api/v1/metrics?${query.toString()}`, signal);
+  const { columns = {}, ...page } = await getJson<MetricsPage>(`/api/v1/metrics?${query.toString()}`, signal);
+  const series = Object.entries(columns);
+  if (series.length === 0) return page;
+  const reports = page.reports.map(({ timestamp }, row) => {
+    const metrics: Record<string, number> = Object.create(null);
+    for (const [key, values] of series) if (typeof values[row] === 'number') metrics[key] = values[row];
+    return { timestamp, metrics };
+  });
+  return { ...page, reports };
 }
 
 /** A metric name and the number of hosts that report it. */
@@ -114,6 +127,11 @@ export async function latestAt(
 
 /** A host that the brokers know. */
 export type KnownHost = Omit<GatewayResponses['getHost'], 'latestTimestamp'>;
+
+/** Returns the number of listed hosts. @throws {Problem} */
+export async function countHosts(signal: AbortSignal): Promise<number> {
+  return (await getJson<GatewayResponses['listHosts']>('/api/v1/hosts?limit=1', signal)).total;
+}
 
 /** Returns all listed hosts, including those that have only samples. @throws {Problem} */
 export async function knownHosts(

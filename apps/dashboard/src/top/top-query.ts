@@ -12,7 +12,7 @@ export interface TopQuery extends TopPlan {
 
 /**
  * Returns undefined if the source is empty or names an unknown measure.
- * @param isLarge true once a query has exceeded a limit of the brokers.
+ * @param isLarge true for a large fleet, and once a query has exceeded a limit of the brokers.
  */
 export function topQueryOf(params: TopParams, step: number, isLarge = false): TopQuery | undefined {
   const { kind, text } = params.source;

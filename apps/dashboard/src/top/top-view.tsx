@@ -1,7 +1,7 @@
 /** The page that ranks hosts, and shows since when each has had its value. */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { historyStep, hostFilters, stepFor } from '@ringwatch/dashboards/internal/pages';
+import { historyStep, hostFilters, LARGE_HOSTS, stepFor } from '@ringwatch/dashboards/internal/pages';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { Progress } from '../chart/progress.tsx';
 import type { Labels } from '../chart/prometheus-api.ts';
@@ -13,6 +13,7 @@ import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { QueryError } from '../explore/query-error.tsx';
 import { formatTime } from '../format/instant.ts';
+import { countHosts } from '../live/rest.ts';
 import { hasEnded, untilPresent } from '../live/server-clock.ts';
 import { secondsOfRange, type TimeSpan, type TopRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
@@ -28,14 +29,21 @@ const CHART_HEIGHT = 240;
 const OVER_LIMIT = 422;
 
 export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
-  const [isLarge, setLarge] = useState(false);
+  const [isOverLimit, setOverLimit] = useState(false);
+  const hostCount = usePolled('hosts', countHosts, undefined);
+  const isLarge = isOverLimit || (hostCount.value ?? 0) > LARGE_HOSTS;
   const { frozen, range, k, source } = route;
   const span = (): TimeSpan => shownSpan(route);
   const query = topQueryOf(route, historyStep(span()), isLarge);
-  const key = JSON.stringify([query?.parameters, k, frozen ?? range]);
+  const key = JSON.stringify([query?.parameters, k, frozen ?? range, hostCount.loading]);
   const refreshMs = hasEnded(frozen) ? undefined : refreshMsFor(stepFor(secondsOfRange(range)));
-  const polled = usePolled(key, async (signal) => query && loadRanking(query, k, span(), signal), refreshMs);
-  const { value, problem, loading, atMs } = polled;
+  const polled = usePolled(
+    key,
+    async (signal) => (query && !hostCount.loading ? loadRanking(query, k, span(), signal) : undefined),
+    refreshMs,
+  );
+  const { value, problem, atMs } = polled;
+  const loading = polled.loading || hostCount.loading;
   // The histories have their own poll, so that they delay neither the table nor the chart.
   const hostIds = loading ? [] : (value?.hosts ?? []).map(({ hostId }) => hostId).sort();
   const histories = usePolled(
@@ -45,7 +53,7 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
   );
   const isBusy = loading || histories.loading;
   useLayoutEffect(() => {
-    if (problem?.status === OVER_LIMIT) setLarge(true);
+    if (problem?.status === OVER_LIMIT) setOverLimit(true);
   }, [problem]);
   const warnings = [...(value?.warnings ?? []), ...(histories.value?.warnings ?? [])];
   return (

@@ -3,6 +3,7 @@ import {
   alignSteps,
   historyStep,
   hostFilters,
+  LARGE_HOSTS,
   overviewRequest,
   planOverview,
   planTop,
@@ -51,7 +52,11 @@ export function fleetPage(view: View): Page {
 export function topPage(view: View): Page {
   const step = historyStep(view);
   const source = { kind: 'measure', text: 'cpu' } as const;
-  const plan = planTop({ source, function: 'avg', order: 'top', labels: [] }, step);
+  const plan = planTop(
+    { source, function: 'avg', order: 'top', labels: [] },
+    step,
+    view.hostCount > LARGE_HOSTS,
+  );
   const { current, earlier } = rankingRequests(plan, TOP_HOSTS, view);
   return async (endpoint) => {
     const [hostIds] = await Promise.all([queryRanking(endpoint, current), queryRanking(endpoint, earlier)]);
@@ -60,14 +65,15 @@ export function topPage(view: View): Page {
   };
 }
 
-/** @param isAligned whether the page extends its range to whole steps, if those last a minute or more. */
-export function hostPage(view: View, isAligned = true): Page {
+/** @param isCurrent false for release 0.4.0, whose requests no rollups serve. */
+export function hostPage(view: View, isCurrent = true): Page {
   const step = HOST_STEPS.get(view.end - view.start) as number;
   const start = view.start - HOST_MARGIN_STEPS * step;
   const end = view.end + HOST_MARGIN_STEPS * step + 0.001;
   const aligned = { start: Math.floor(start / step) * step, end: Math.ceil(end / step) * step };
-  const range = isAligned && step >= 60 ? aligned : { start, end };
-  return (endpoint) => queryReports(endpoint, { host: hostIdOf(SHOWN_HOST), ...range, step });
+  const range = isCurrent && step >= 60 ? { ...aligned, closed: 'end' } : { start, end };
+  const query = { host: hostIdOf(SHOWN_HOST), ...range, step, ...(isCurrent && { layout: 'columns' }) };
+  return (endpoint) => queryReports(endpoint, query);
 }
 
 export function cpuByMode(view: View): Page {

@@ -3308,6 +3308,10 @@ export interface GatewayResponses {
       };
       readonly late?: boolean;
     }>;
+    /** With layout=columns: for each series key, its value in each report, or null */
+    readonly columns?: {
+      readonly [key: string]: ReadonlyArray<number | null>;
+    };
     /** The start of the next page; absent on the last page */
     readonly nextStart?: number;
     /** For each step, the number of its reports and the timestamp of the last one */

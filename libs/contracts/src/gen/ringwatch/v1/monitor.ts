@@ -411,6 +411,11 @@ export interface Steps {
   readonly seconds: number;
   /** How the values in a step are reduced. The default is "last" for counters and "avg" for gauges. */
   readonly aggregations: readonly Aggregation[];
+  /**
+   * Steps and the range exclude their start and include their end, as ranges of PromQL do. Minute rollups can
+   * serve such steps, and hourly rollups cannot. It needs whole seconds, and excludes "increase".
+   */
+  readonly closedAtEnd?: boolean | undefined;
 }
 
 export interface Aggregation {
@@ -3405,7 +3410,7 @@ export const GetMetricsRequest: MessageFns<GetMetricsRequest> = {
 };
 
 function createBaseSteps(): Steps {
-  return { seconds: 0, aggregations: [] };
+  return { seconds: 0, aggregations: [], closedAtEnd: undefined };
 }
 
 export const Steps: MessageFns<Steps> = {
@@ -3415,6 +3420,9 @@ export const Steps: MessageFns<Steps> = {
     }
     for (const v of message.aggregations) {
       Aggregation.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.closedAtEnd !== undefined) {
+      writer.uint32(24).bool(message.closedAtEnd);
     }
     return writer;
   },
@@ -3446,6 +3454,14 @@ export const Steps: MessageFns<Steps> = {
             }
 
             message.aggregations.push(Aggregation.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.closedAtEnd = reader.bool();
             continue;
           }
         }

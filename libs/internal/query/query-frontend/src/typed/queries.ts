@@ -30,6 +30,7 @@ import { explainOf } from '../cache/cache-parameters.ts';
 import { brokerExplanation } from '../cache/query-cache.ts';
 import { findCaveat, resolvePeriods, type RankedChanges } from './changes.ts';
 import { encodeGaps, type GapFields } from './gap-fields.ts';
+import { toColumns } from './report-columns.ts';
 import type {
   aggregateResponse,
   changesResponse,
@@ -178,10 +179,11 @@ export class Queries {
     const { host: hostId, at, start = 0, end = 0, metrics, step } = query;
     this.#scope.check(hostId);
     const limit = query.limit ?? (step === undefined ? REPORTS_LIMIT_DEFAULT : 0);
+    const closed = query.closed === 'end' && { closedAtEnd: true };
     const steps =
       step === undefined
         ? {}
-        : { steps: { seconds: step, aggregations: query.aggregate.map(splitAggregate) } };
+        : { steps: { seconds: step, aggregations: query.aggregate.map(splitAggregate), ...closed } };
     const when =
       at === undefined
         ? ({ $case: 'range', value: { start, end } } as const)
@@ -192,7 +194,7 @@ export class Queries {
         { signal },
       ),
     );
-    return metricsResponseOf(hostId, reply);
+    return metricsResponseOf(hostId, reply, query.layout === 'columns');
   }
 
   async aggregate(
@@ -384,14 +386,21 @@ function toHostResponse(wire: Host, clocks: Clocks): HostResponse {
   };
 }
 
-function metricsResponseOf(hostId: string, reply: GetMetricsReply): z.output<typeof metricsResponse> {
+function metricsResponseOf(
+  hostId: string,
+  reply: GetMetricsReply,
+  hasColumns: boolean,
+): z.output<typeof metricsResponse> {
   const { nextStart, completeness, tier, stepSamples } = reply;
+  const reports = reportsOfResponse(reply);
   return {
     host: hostId,
-    reports: reportsOfResponse(reply).map((report) => {
+    reports: reports.map((report) => {
+      if (hasColumns) return { timestamp: report.timestamp, metrics: {} };
       const { timestamp, metrics, late } = toPlain(report);
       return { timestamp, metrics, ...(late === true && { late }) };
     }),
+    ...(hasColumns && { columns: toColumns(reports) }),
     ...(nextStart !== undefined && { nextStart }),
     ...(tier !== undefined && { tier }),
     ...(stepSamples !== undefined && { stepSamples: [...stepSamples.steps] }),

@@ -70,6 +70,10 @@ export const metricsResponse = z
   .object({
     host: z.string(),
     reports: z.array(report),
+    columns: z
+      .record(z.string(), z.array(z.number().nullable()))
+      .optional()
+      .meta({ description: 'With layout=columns: for each series key, its value in each report, or null' }),
     nextStart: z
       .number()
       .optional()

@@ -164,7 +164,27 @@ export const metricsQuery = z
     limit: numeric(count(STEPS_MAX))
       .optional()
       .meta({ description: `Default: ${REPORTS_LIMIT_DEFAULT}, or all steps` }),
+    closed: z
+      .enum(['start', 'end'], insteadOf('start or end'))
+      .optional()
+      .meta({
+        description:
+          'With step: the bound that the range and each step include. With end, minute rollups serve ' +
+          'whole minutes. Default: start',
+      }),
+    layout: z
+      .enum(['rows', 'columns'], insteadOf('rows or columns'))
+      .optional()
+      .meta({ description: 'With step: columns moves the values to the field columns. Default: rows' }),
     ...cacheParameters,
+  })
+  .refine(({ closed, step }) => closed !== 'end' || step !== undefined, {
+    error: 'end needs step',
+    path: ['closed'],
+  })
+  .refine(({ layout, step }) => layout !== 'columns' || step !== undefined, {
+    error: 'columns needs step',
+    path: ['layout'],
   })
   .refine(({ at, step }) => at === undefined || step === undefined, {
     error: 'at excludes step',

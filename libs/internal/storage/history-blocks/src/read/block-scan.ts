@@ -15,6 +15,7 @@ import {
   compareByHost,
   compareTexts,
   concatRows,
+  REPORTS_KEY,
   type BlockSeries,
   type Rows,
   type SeriesId,
@@ -152,6 +153,15 @@ export class BlockScan {
         await this.#search(minutes.block, { names, hostIds: { reported: minutes.hostIds } }, (segment) => {
           if (rolled.has(segment.hostId)) add(minutes.block, segment);
         });
+      // A minute block lacks the times of the reports.
+      if (minutes !== undefined && (names?.includes(REPORTS_KEY) ?? true))
+        await this.#search(
+          block,
+          { names: [REPORTS_KEY], hostIds: { reported: minutes.hostIds } },
+          (segment) => {
+            if (rolled.has(segment.hostId)) add(block, segment);
+          },
+        );
       const reported = minutes
         ? query.hostIds.reported?.filter((id) => !rolled.has(id))
         : query.hostIds.reported;

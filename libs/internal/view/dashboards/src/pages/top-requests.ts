@@ -63,7 +63,7 @@ export function metricNameOf({ kind, text }: TopSource): string {
 
 /**
  * @param step the {@link historyStep} of the range.
- * @param isLarge true once a query has exceeded a limit of the brokers.
+ * @param isLarge true for a large fleet, and once a query has exceeded a limit of the brokers.
  */
 export function planTop(scope: TopScope, step: number, isLarge = false): TopPlan {
   const { function: reducer, order, labels } = scope;

@@ -46,7 +46,7 @@ class Trial {
 
   async run() {
     const { bench } = this;
-    for (const host of ['a', 'b']) await bench.submit(...this.#reports(host, 2));
+    for (const host of ['a', 'b', 'plain']) await bench.submit(...this.#reports(host, 2));
     await bench.submit(...this.#reports('sparse', 20));
     await submitSamples(bench, [...this.#samples()]);
     await bench.settle();
@@ -76,6 +76,7 @@ class Trial {
   /** @param tier the tier that serves whole minutes. */
   async #compare(phase: string, tier: Tier = 'either') {
     await this.#compareSteps(phase);
+    await this.#compareSteps(phase, tier);
     for (const name of FUNCTIONS) {
       for (const isAligned of [true, false]) {
         const metric = this.#pick(this.#pick([GAUGES, COUNTERS]));
@@ -96,15 +97,31 @@ class Trial {
     }
   }
 
-  async #compareSteps(phase: string) {
+  /** @param tier with it, the steps are whole minutes that include their end. */
+  async #compareSteps(phase: string, tier?: Tier) {
     const { bench } = this;
-    const name = this.#pick(['avg', 'min', 'max', 'last', 'increase']);
-    const request = { hostId: this.#pick(['a', 'b']), seconds: this.#pick([47, 120, 600]), function: name };
-    const start = this.#below(600);
+    const closedAtEnd = tier !== undefined;
+    const name = this.#pick(['avg', 'min', 'max', 'last', ...(closedAtEnd ? [] : ['increase'])]);
+    const seconds = this.#pick([closedAtEnd ? 60 : 47, 120, 600]);
+    // Only the host `plain` never needs its samples for infinite values or reports of one millisecond.
+    const hostId =
+      phase === 'with minute blocks' && closedAtEnd
+        ? 'plain'
+        : this.#pick(['a', 'b', ...(tier === 'minutes' ? ['plain'] : [])]);
+    const request = { hostId, seconds, function: name, closedAtEnd, explain: true };
+    const start = closedAtEnd ? 60 * this.#below(10) : this.#below(600);
     const results = [];
     for (const thread of [this.#thread, this.#oracle]) {
       bench.monitor = bench.monitorOver(bench.local, {}, thread);
-      const { plain, stepSamples } = await bench.stepped(this.#origin, start, HOURS * HOUR, request);
+      const { plain, stepSamples, explanation } = await bench.stepped(
+        this.#origin,
+        start,
+        HOURS * HOUR,
+        request,
+      );
+      const usesMinutes = JSON.parse(explanation!).tiers.rollupMinutes > 0;
+      if (thread === this.#thread && (hostId === 'plain' || !closedAtEnd))
+        expect(usesMinutes, `wrong tier of steps, seed ${this.seed}, ${phase}`).toBe(closedAtEnd);
       results.push({ stepSamples, rows: plain.map(({ metrics }) => Object.entries(metrics)) });
     }
     const [actual, expected] = results;
@@ -127,7 +144,8 @@ class Trial {
 
   /** Has jitter, gaps, restarts, dips, absent and special values, and a series that starts and ends. */
   *#reports(hostId: string, every: number): Generator<Report> {
-    const hasJitter = hostId !== 'a';
+    const hasJitter = hostId !== 'a' && hostId !== 'plain';
+    const hasOddities = hostId !== 'plain';
     let jobs = 1_000;
     let level = 5;
     for (let at = 0; at < HOURS * HOUR; at += this.#below(1_500) === 0 ? 400 : every) {
@@ -139,13 +157,14 @@ class Trial {
         idle_total: hostId === 'a' ? 0 : 3 * at,
         level,
         load: this.#below(400) / 100,
-        odd: this.#below(2_000) === 0 ? this.#pick(SPECIAL) : this.#random.next(),
+        odd: hasOddities && this.#below(2_000) === 0 ? this.#pick(SPECIAL) : this.#random.next(),
         twin: this.#below(100),
         ...(at > 1_000 && at < 5_000 && { brief: this.#below(50) - 25 }),
       };
       const time = this.#origin + at + (hasJitter ? this.#below(3) * this.#random.next() * 0.4 : 0);
       yield reportOf(hostId, time, metrics);
-      if (this.#below(3_000) === 0) yield reportOf(hostId, time + 0.000_2, { ...metrics, load: 99 });
+      if (hasOddities && this.#below(3_000) === 0)
+        yield reportOf(hostId, time + 0.000_2, { ...metrics, load: 99 });
     }
   }
 

@@ -14,6 +14,7 @@ import type { TimeRange } from '../../model/expiry.ts';
 import { ceilHour, DAY_SECONDS, HOUR_SECONDS } from '../../model/hours.ts';
 import { selectMetrics, type MetricsRequest } from '../../select/select-metrics.ts';
 import type { SeriesSink } from '../../select/series-sink.ts';
+import { SamplesNeeded } from '../../sources/claim-lost.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { Intervals } from '../../sources/source.ts';
 import { SeriesTable } from './series-table.ts';
@@ -46,11 +47,22 @@ export interface StepQuery
     Pick<SeriesSink, 'addReports' | 'addIntervals'>,
     Pick<MetricsRequest, 'group' | 'metrics' | 'isFull'> {
   readonly stepSeconds: number;
+  /** See {@link stepOf}. The aggregation must not be `increase`. */
+  readonly isClosedAtEnd?: boolean;
   /** Each step must consist of whole intervals. */
   readonly intervals: Intervals;
   readonly aggregationOf: (key: string) => AggregationName;
   /** Receives each series' value in each step in which it has one, once, in no particular order. */
   readonly emit: (key: string, step: number, value: number, hostId: string) => void;
+}
+
+/** A step that is closed at its end begins and ends this much later, because it rounds to milliseconds. */
+export const HALF_MS_SECONDS = 0.000_5;
+
+/** Returns the start of the step that has a time. */
+export function stepOf(time: number, stepSeconds: number, isClosedAtEnd = false): number {
+  if (!isClosedAtEnd) return Math.floor(time / stepSeconds) * stepSeconds;
+  return (Math.ceil(Math.round(time * 1_000) / (stepSeconds * 1_000)) - 1) * stepSeconds;
 }
 
 /** Runs the query, and records expired ranges as gaps of the context. */
@@ -72,7 +84,10 @@ export async function reduceSteps(context: QueryContext, query: StepQuery): Prom
   };
   await selectMetrics(context, request, {
     condensed: mayCondense ? condensed : undefined,
-    addReports: query.addReports,
+    addReports:
+      mayCondense && query.isClosedAtEnd === true
+        ? (times) => query.addReports?.(checkDistinctMs(times))
+        : query.addReports,
     addIntervals: query.addIntervals,
     addSamples: (hostId, key, times, values) => seriesOf(hostId, key).addSamples(times, values),
     addSummary: (hostId, key, time, rollup) => seriesOf(hostId, key).addSummary(time, rollup),
@@ -85,14 +100,25 @@ export async function reduceSteps(context: QueryContext, query: StepQuery): Prom
   }
 }
 
-function createCondensers({ stepSeconds, aggregationOf }: StepQuery): (key: string) => Condenser {
+/** @throws {SamplesNeeded} if two reports share a millisecond, because a minute rollup has only the first. */
+function checkDistinctMs(times: Float64Array): Float64Array {
+  for (let row = 1; row < times.length; row++)
+    if ((times[row] as number) - (times[row - 1] as number) < 2 * HALF_MS_SECONDS) throw new SamplesNeeded();
+  return times;
+}
+
+function createCondensers({
+  stepSeconds,
+  aggregationOf,
+  isClosedAtEnd = false,
+}: StepQuery): (key: string) => Condenser {
   const stepMs = stepSeconds * 1_000;
-  // A range excludes its start, so it ends a millisecond before the next step.
-  const ranges = { startMs: -1, steps: Infinity, stepMs, rangeMs: stepMs };
+  // A range includes its end, so for other steps it ends a millisecond before the next step.
+  const ranges = { startMs: isClosedAtEnd ? 0 : -1, steps: Infinity, stepMs, rangeMs: stepMs };
   const known: Partial<Record<AggregationName, Condenser>> = {};
   return (key) => {
     const name = aggregationOf(key);
-    known[name] ??= new Condenser({ ...ranges, function: CONDENSED_AS[name] }, true);
+    known[name] ??= new Condenser({ ...ranges, function: CONDENSED_AS[name] }, !isClosedAtEnd);
     return known[name];
   };
 }
@@ -175,6 +201,8 @@ class SeriesSteps {
     for (let row = 0; row < values.length; row++) {
       const time = (timestamps[row] as number) / 1_000;
       piece.sum = values[row] as number;
+      // A minute rollup includes infinite values, which count as absent here.
+      if (!Number.isFinite(piece.sum)) throw new SamplesNeeded();
       piece.count = (counts[row] as number) - (row === 0 ? 0 : (counts[row - 1] as number));
       if (time >= this.#boundary) this.#advance(time, piece.sum);
       if (this.#name === 'avg') this.#aggregation.join(piece);
@@ -194,9 +222,9 @@ class SeriesSteps {
   }
 
   #advance(time: number, value: number): void {
-    const { stepSeconds } = this.query;
+    const { stepSeconds, isClosedAtEnd } = this.query;
     const day = Math.floor(time / DAY_SECONDS);
-    const step = Math.floor(time / stepSeconds) * stepSeconds;
+    const step = stepOf(time, stepSeconds, isClosedAtEnd);
     const isSameStep = step === this.#step;
     if (!isSameStep) this.#closeStep();
     if (this.#name === 'increase') {

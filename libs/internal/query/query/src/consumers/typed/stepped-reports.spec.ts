@@ -18,6 +18,21 @@ test('a step is whole, however many scans its reports need', async () => {
   expect((await bench.stepped(origin, 300, 2_000, { seconds: 600 })).plain).toEqual(whole.plain);
 });
 
+test('a step that is closed at its end has the report at that end, and not that at its start', async () => {
+  const { bench, origin } = await history();
+  const query = { seconds: 600, closedAtEnd: true };
+  const { values, stepSamples } = await bench.stepped(origin, 600, 1_800, query);
+  expect(values.flat()).toEqual([10, 15.5, 20, 25.5]);
+  expect(stepSamples?.steps.map(({ lastTimestamp }) => lastTimestamp)).toEqual([
+    origin + 1_200,
+    origin + 1_800,
+  ]);
+  const hours = await bench.stepped(origin, 0, 2 * HOUR, { ...query, seconds: HOUR });
+  expect([hours.tier, hours.values.flat()]).toEqual(['reports', [0, 30.5, 60, 90.5]]);
+  const increase = bench.stepped(origin, 0, HOUR, { ...query, function: 'increase' });
+  await expect(increase).rejects.toThrow('closed=end excludes increase');
+});
+
 test('a page names the start of the next page, and an increase continues across pages', async () => {
   const { bench, origin } = await history();
   const query = { seconds: 600, function: 'increase' };

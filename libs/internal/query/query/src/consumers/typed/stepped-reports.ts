@@ -33,7 +33,7 @@ import {
   pageSize,
 } from './query-checks.ts';
 import { metricsReply } from './replies.ts';
-import { reduceSteps } from './step-engine.ts';
+import { HALF_MS_SECONDS, reduceSteps, stepOf } from './step-engine.ts';
 
 /** A report's interval is a 32-bit field. */
 const INTERVAL_MS_MAX = 2 ** 32 - 1;
@@ -63,18 +63,23 @@ export async function steppedReports(
     throw invalid('step_invalid', `the step is ${stepSeconds} s; use a finite step of at least 1 s`);
   checkStepCount(range, Math.ceil((range.end - range.start) / stepSeconds), stepsMax);
   const aggregationOf = aggregationChoice(steps.aggregations);
+  const isClosedAtEnd = steps.closedAtEnd === true;
+  if (isClosedAtEnd) checkClosedSteps(steps);
+  const shift = isClosedAtEnd ? HALF_MS_SECONDS : 0;
   const [group] = (await selectHosts(context, { hostIds: [hostId], metrics })).cohorts;
   checkReachable(context.gaps);
   if (group === undefined && context.gaps.length === 0) throw hostNotFound(hostId);
-  const table = new StepTable(context, stepSeconds, pageSize(request.limit, stepsMax));
+  const table = new StepTable(context, stepSeconds, isClosedAtEnd, pageSize(request.limit, stepsMax));
   if (group !== undefined)
     await reduceSteps(context, {
-      ...range,
+      start: range.start + shift,
+      end: range.end + shift,
+      isClosedAtEnd,
       group,
       metrics,
       stepSeconds,
       aggregationOf,
-      intervals: { windows: false, hours: stepSeconds % HOUR_SECONDS === 0 },
+      intervals: { windows: false, hours: !isClosedAtEnd && stepSeconds % HOUR_SECONDS === 0 },
       addReports: (times) => table.addReports(times),
       addIntervals: (hours) => table.addHours(hours),
       isFull: () => table.isFull,
@@ -84,6 +89,13 @@ export async function steppedReports(
   const tier = table.hasHours ? 'hours' : 'reports';
   const reply = metricsReply(context, request, reports, nextStart);
   return { ...reply, tier, stepSamples: { steps: table.samplesBefore(reply.nextStart) } };
+}
+
+function checkClosedSteps({ seconds, aggregations }: Steps): void {
+  if (!Number.isInteger(seconds))
+    throw invalid('step_invalid', `the step is ${seconds} s; with closed=end, use whole seconds`);
+  if (aggregations.some(({ function: name }) => name === 'increase'))
+    throw invalid('aggregation_unknown', 'closed=end excludes increase; use avg, min, max or last');
 }
 
 /** Collects the values of the steps of one page. */
@@ -101,6 +113,7 @@ class StepTable {
   constructor(
     private readonly context: QueryContext,
     private readonly stepSeconds: number,
+    private readonly isClosedAtEnd: boolean,
     private readonly limit: number,
   ) {}
 
@@ -134,7 +147,7 @@ class StepTable {
   }
 
   #stepOf(time: number): number {
-    return Math.floor(time / this.stepSeconds) * this.stepSeconds;
+    return stepOf(time, this.stepSeconds, this.isClosedAtEnd);
   }
 
   #count(time: number, reports: number, lastTimestamp: number | undefined): void {

@@ -80,11 +80,16 @@ export class TypedBench extends QueryBench {
     {
       seconds,
       function: name,
+      closedAtEnd,
       ...request
-    }: Partial<GetMetricsRequest> & { seconds: number; function?: string },
+    }: Partial<GetMetricsRequest> & { seconds: number; function?: string; closedAtEnd?: boolean },
   ) {
     const when = { $case: 'range', value: { start: origin + start, end: origin + end } } as const;
-    const steps = { seconds, aggregations: name === undefined ? [] : [{ metric: '', function: name }] };
+    const steps = {
+      seconds,
+      closedAtEnd,
+      aggregations: name === undefined ? [] : [{ metric: '', function: name }],
+    };
     const reply = await this.monitor.getMetrics({
       hostId: 'a',
       when,

@@ -8,7 +8,8 @@ import type { BatchStream, SeriesRequest, SourceRead, SummaryHints } from '../so
 const SLAB_SAMPLES_MAX = 2_000_000;
 /** The bytes that a sample may take in a growing column, with a margin for a wrong estimate. */
 const SLAB_BYTES_PER_SAMPLE = 64;
-const SLAB_SECONDS_MIN = 60;
+/** Slabs begin whole minutes apart, so that they cut no minute rollup unless the range does. */
+const MINUTE_SECONDS = 60;
 
 type Slab = Omit<RawPiece, 'kind'>;
 
@@ -23,7 +24,7 @@ export async function* selectSlabs(
   const { context, request } = read;
   const end = Math.min(piece.end, sampleRange.end);
   const samples = Math.min(SLAB_SAMPLES_MAX, context.limits.memoryBytesMax / SLAB_BYTES_PER_SAMPLE);
-  const slabSeconds = Math.max(SLAB_SECONDS_MIN, samples / cohort.samplesPerSecond);
+  const slabSeconds = Math.max(MINUTE_SECONDS, floorMinutes(samples / cohort.samplesPerSecond));
   for (let start = Math.max(piece.start, sampleRange.start); start < end && !isFull();) {
     const exactRange = { start, end: Math.min(end, start + slabSeconds) };
     let hasSamples = false;
@@ -39,9 +40,14 @@ export async function* selectSlabs(
       yield batches;
     }
     start = exactRange.end;
-    if (!hasSamples && start < end)
-      start = await findFirstTimestamp(context, metrics, { start, end, hostIds });
+    if (hasSamples || start >= end) continue;
+    const first = await findFirstTimestamp(context, metrics, { start, end, hostIds });
+    start = first < end ? Math.min(first, start + floorMinutes(first - start)) : end;
   }
+}
+
+function floorMinutes(seconds: number): number {
+  return Math.floor(seconds / MINUTE_SECONDS) * MINUTE_SECONDS;
 }
 
 /** The timestamp of the first report of any of the hosts in the range, or its end if there is none. */
