@@ -24,13 +24,13 @@ class Chunk {
   Chunk(const u8* bytes, u32 length) : bytes_(bytes), length_(length) {}
 
   // Only one chunk can be open at a time.
-  ChunkStatus Open() {
+  ChunkStatus Open(bool is_verified) {
     if (length_ < kHeaderBytes + 4) return kTruncated;
     if (bytes_[0] != 1) return kUnknownVersion;
     // Bit offsets have 32 bits.
     if (Load<u32>(bytes_ + 4) != length_ || length_ >= 1u << 28) return kTruncated;
     const u32 end = length_ - 4;
-    if (Load<u32>(bytes_ + end) != Crc32::Of(bytes_, end)) return kBadChecksum;
+    if (!is_verified && Load<u32>(bytes_ + end) != Crc32::Of(bytes_, end)) return kBadChecksum;
     rows = Load<u32>(bytes_) >> 16;
     lifetime_seconds = Load<u32>(bytes_ + 8);
     columns = Load<u32>(bytes_ + 12) & 0xffff;

@@ -43,11 +43,11 @@ EXPORT double* totalsAddress() { return totals; }
 
 // Checks a chunk, and appends its unexpired rows with start <= timestamp < end at `row`. Table column c gets
 // the chunk's column sources[c], or NaN if that is negative. Returns the number of rows, or a negated
-// ChunkStatus.
+// ChunkStatus. `is_verified` skips the checksum.
 EXPORT i32 addChunk(const u8* bytes, u32 length, u32 width, const i32* sources, u32 columns, double* table,
-                    u32 stride, u32 row, double start, double end, double now) {
+                    u32 stride, u32 row, double start, double end, double now, bool is_verified) {
   Chunk chunk(bytes, length);
-  if (const ChunkStatus status = chunk.Open(); status != kOk) return -status;
+  if (const ChunkStatus status = chunk.Open(is_verified); status != kOk) return -status;
   if (chunk.columns != width || chunk.rows > stride - row) return -kBadHeader;
   double* const times = table + row;
   if (!chunk.Read(0, times)) return -kBadColumn;

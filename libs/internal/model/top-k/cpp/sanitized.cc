@@ -60,7 +60,7 @@ int main() {
     for (u32 column = 0; column < columns; column++) sources[column] = column;
     std::vector<double> table((columns + 1) * stride);
     const double result = addChunk(bytes.data(), length, columns, sources.data(), columns, table.data(),
-                                   stride, 0, -__builtin_inf(), __builtin_inf(), -__DBL_MAX__);
+                                   stride, 0, -__builtin_inf(), __builtin_inf(), -__DBL_MAX__, false);
     std::fwrite(&result, sizeof result, 1, stdout);
     if (result <= 0) continue;
     for (u32 column = 0; column <= columns; column++) std::fwrite(&table[column * stride], 8, result, stdout);

@@ -19,6 +19,8 @@ export interface ChunkRun {
   readonly start: number;
   readonly end: number;
   readonly now: number;
+  /** @internal True if another table has verified the checksums of these bytes. */
+  readonly isVerified?: boolean;
 }
 
 /** Decoded rows of `width` cells each. A row's first cell is its timestamp in Unix seconds. */
@@ -81,11 +83,12 @@ export class ChunkTable extends Table {
         rows += run.rows;
         continue;
       }
-      const { width, start, end, now } = run;
+      const { width, start, end, now, isVerified = false } = run;
+      const limits = [start, end, now, Number(isVerified)];
       kernel.bytes.set(run.bytes, input);
       let at = input;
       for (const size of run.sizes) {
-        const added = call.addChunk(at, size, width, sources, columns, heap, stride, rows, start, end, now);
+        const added = call.addChunk(at, size, width, sources, columns, heap, stride, rows, ...limits);
         if (added >= 0) rows += added;
         else this.#faults.push(chunkFault(-added, kernel.bytes[at]));
         at += size;

@@ -2,6 +2,7 @@
  * Reduces runs of samples to the few that give one range function the same results (cpp/condense.h). The
  * series of a host share their timestamps, and then also the timestamps of their results. Hot path.
  */
+import { allocateCells } from './allocate-cells.ts';
 import { loadPart, type PartRows } from './block-part.ts';
 import { Kernel } from './kernel.ts';
 import { CONDENSATIONS, condensationOf, type Condensation, type RangeSpec } from './operations.ts';
@@ -128,7 +129,9 @@ function takeKept(
     }
   }
   const { timestamps, counts } = pieces.clock;
-  return { timestamps, counts, values: doubles.slice(heap / 8, heap / 8 + count) };
+  const values = allocateCells(count);
+  values.set(doubles.subarray(heap / 8, heap / 8 + count));
+  return { timestamps, counts, values };
 }
 
 function hasRows(counts: Float64Array, rows: Int32Array, at: number, count: number): boolean {

@@ -14,3 +14,4 @@ export { pointText } from './point-text.ts';
 export { SampleTable } from './sample-table.ts';
 export type { Progress, Table } from './table.ts';
 export { Totals } from './totals.ts';
+export { allocateCells } from './allocate-cells.ts';

@@ -52,6 +52,7 @@ export function readDeltaColumn(from: ByteReader, into: Float64Array, count: num
   let integer = from.signed();
   const smallest = from.signed();
   const width = from.u8();
+  if (width === 0 && smallest === 0) return void into.fill(integer / scale, first, first + count);
   const factor = width === 0 ? 0 : (FACTORS[from.u8()] as number);
   const mask = (1 << width) - 1;
   const { view, at } = from;

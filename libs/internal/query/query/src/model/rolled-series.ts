@@ -62,6 +62,12 @@ export function bytesOfSeries({ values, rolled, condensed = [] }: Omit<KeyedSeri
   return SAMPLE_BYTES * cells + ROLLUP_BYTES * (rolled?.rollups.length ?? 0);
 }
 
+/** By the earlier timestamps. The series of a host share theirs, and so can share the joined timestamps. */
+const joinedClocks = new WeakMap<
+  Float64Array,
+  { readonly later: Float64Array; readonly joined: Float64Array }
+>();
+
 /** Joins two series with equal labels. The first wins a shared timestamp. */
 export function joinSeries(first: KeyedSeries, second: KeyedSeries): KeyedSeries {
   const { timestamps, values, stale } = joinSamples(first, second);
@@ -78,9 +84,26 @@ export function joinSeries(first: KeyedSeries, second: KeyedSeries): KeyedSeries
 function joinSamples(first: KeyedSeries, second: KeyedSeries): Omit<Series, 'labels'> {
   if (first.timestamps.length === 0) return second;
   if (second.timestamps.length === 0) return first;
-  // Parts in time order need no sorting.
-  const isSecondEarlier = (second.timestamps.at(-1) as number) < (first.timestamps[0] as number);
-  return mergeSeries(isSecondEarlier ? [second, first] : [first, second]);
+  const [earlier, later] = precedes(second, first) ? [second, first] : [first, second];
+  if (!precedes(earlier, later) || (first.stale ?? second.stale) !== undefined)
+    return mergeSeries([earlier, later]);
+  let clock = joinedClocks.get(earlier.timestamps);
+  if (clock?.later !== later.timestamps) {
+    clock = { later: later.timestamps, joined: concatCells(earlier.timestamps, later.timestamps) };
+    joinedClocks.set(earlier.timestamps, clock);
+  }
+  return { timestamps: clock.joined, values: concatCells(earlier.values, later.values) };
+}
+
+function precedes(a: KeyedSeries, b: KeyedSeries): boolean {
+  return (a.timestamps.at(-1) as number) < (b.timestamps[0] as number);
+}
+
+function concatCells(first: Float64Array, second: Float64Array): Float64Array {
+  const cells = new Float64Array(first.length + second.length);
+  cells.set(first);
+  cells.set(second, first.length);
+  return cells;
 }
 
 function joinRuns(

@@ -105,7 +105,7 @@ export function alignValues(series: Series | undefined, times: Float64Array): Fl
 
 /** Drops absent values, and keeps the first value of each timestamp. */
 export function presentSamples(allTimestamps: Float64Array, allValues: Float64Array): Omit<Series, 'labels'> {
-  if (!allValues.includes(Number.NaN) && !hasRepeats(allTimestamps))
+  if (!hasAbsent(allValues) && !hasRepeats(allTimestamps))
     return { timestamps: allTimestamps, values: allValues };
   const timestamps = new Float64Array(allValues.length);
   const values = new Float64Array(allValues.length);
@@ -116,6 +116,16 @@ export function presentSamples(allTimestamps: Float64Array, allValues: Float64Ar
     values[count++] = allValues[row] as number;
   }
   return { timestamps: timestamps.slice(0, count), values: values.slice(0, count) };
+}
+
+/** Hot path: `includes(NaN)` takes three times as long. */
+export function hasAbsent(values: Float64Array): boolean {
+  // Only NaN fails the comparison.
+  for (let row = 0; row < values.length; row++) {
+    const value = values[row] as number;
+    if (!(value >= -Infinity)) return true;
+  }
+  return false;
 }
 
 function hasRepeats(timestamps: Float64Array): boolean {

@@ -1,5 +1,5 @@
 /** Condenses the segments of raw blocks and of minute blocks for one range function. Hot path. */
-import { readPart, type Condensed, type Condenser } from '@ringwatch/top-k/internal';
+import { allocateCells, readPart, type Condensed, type Condenser } from '@ringwatch/top-k/internal';
 import type { Segment, SpanMs } from '../format/block-index.ts';
 import type { DecodedClock } from '../format/chunks.ts';
 import { hasChecksum, openPart } from '../format/part.ts';
@@ -42,11 +42,16 @@ export function condenseRollups(condenser: Condenser, clock: DecodedClock, bytes
   const [first, last] = ROLLUP_COLUMNS[condenser.condensation as keyof typeof ROLLUP_COLUMNS];
   const samples = clock.columns[2] as Float64Array;
   const { timestamps, counts } = rollupClocks.get(clock.times) ?? expandClock(clock);
-  const values = new Float64Array(timestamps.length);
+  const values = allocateCells(timestamps.length);
   openPart(bytes);
   const columns = { width: width - shared, wanted: 1 + (last ?? first) };
   readPart({ bytes, slices: clock.slices }, columns, (column, cells) => {
     if (column !== first && column !== last) return;
+    if (values.length === 2 * cells.length && first !== last) {
+      const side = column === first ? 0 : 1;
+      for (let row = 0; row < cells.length; row++) values[2 * row + side] = cells[row] as number;
+      return;
+    }
     for (let row = 0, at = 0; row < cells.length; row++, at++) {
       if (column === first) values[at] = cells[row] as number;
       if (samples[row] === 1) continue;

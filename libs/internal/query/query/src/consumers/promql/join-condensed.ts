@@ -1,7 +1,7 @@
 /** Joins the condensed runs of a series with its other samples, for one range function. */
 import { withoutMarkers } from '@ringwatch/promql/internal';
 import { mergeSeries } from '@ringwatch/samples';
-import type { Condensed, Condenser } from '@ringwatch/top-k/internal';
+import { allocateCells, type Condensed, type Condenser } from '@ringwatch/top-k/internal';
 import { coveredFromMs, coveredUntilMs, type KeyedSeries } from '../../model/rolled-series.ts';
 import { interleave, type Run } from '../../select/condensed-runs.ts';
 import { SamplesNeeded } from '../../sources/claim-lost.ts';
@@ -71,7 +71,7 @@ function joinClocks(runs: readonly Run[]): JoinedClock {
 }
 
 function joinValues(runs: readonly Run[], length: number): Float64Array {
-  const values = new Float64Array(length);
+  const values = allocateCells(length);
   let at = 0;
   for (const run of runs) {
     values.set(run.values, at);

@@ -14,6 +14,7 @@ import type { TimeRange } from '../../model/expiry.ts';
 import { ceilHour, DAY_SECONDS, HOUR_SECONDS } from '../../model/hours.ts';
 import { selectMetrics, type MetricsRequest } from '../../select/select-metrics.ts';
 import type { SeriesSink } from '../../select/series-sink.ts';
+import { hasAbsent } from '../../sources/batch.ts';
 import { SamplesNeeded } from '../../sources/claim-lost.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { Intervals } from '../../sources/source.ts';
@@ -185,13 +186,13 @@ class SeriesSteps {
 
   /** Hot path. */
   addSamples(times: Float64Array, values: Float64Array): void {
-    const hasAbsent = values.includes(Number.NaN);
+    const isDense = !hasAbsent(values);
     for (let from = 0, to = 1; from < times.length; from = to++) {
       const first = values[from] as number;
       if (Number.isNaN(first)) continue;
       if ((times[from] as number) >= this.#boundary) this.#advance(times[from] as number, first);
       const aggregation = this.#aggregation;
-      if (!hasAbsent) to = firstFrom(times, to, this.#boundary);
+      if (isDense) to = firstFrom(times, to, this.#boundary);
       if (aggregation.addAll !== undefined) aggregation.addAll(values, from, to);
       else for (let row = from; row < to; row++) aggregation.add(values[row] as number);
     }

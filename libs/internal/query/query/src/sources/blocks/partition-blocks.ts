@@ -11,6 +11,7 @@ import {
   type ScanOptions,
   type SeriesId,
 } from '@ringwatch/history-blocks';
+import type { SeriesKey } from '@ringwatch/metrics';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { rolledHours, rolledRanges, type RolledRange, type TimeRange } from '../../model/expiry.ts';
 import { HOUR_SECONDS } from '../../model/hours.ts';
@@ -57,6 +58,8 @@ export class PartitionBlocks {
   readonly importing: readonly string[];
   readonly rolledHosts: readonly RolledHost[];
   readonly #options: ScanOptions;
+  /** The hosts of a fleet have the same keys. */
+  readonly #keys = new Map<string, SeriesKey>();
 
   constructor(
     readonly read: PreparedRead,
@@ -146,8 +149,14 @@ export class PartitionBlocks {
     if (origin === 'imported') return labelsOfKey(key);
     return seriesLabels(
       this.reporting.get(hostId)?.target as Labels,
-      key === REPORTS_KEY ? UP_KEY : parseStoredKey(key),
+      key === REPORTS_KEY ? UP_KEY : this.#parse(key),
     );
+  }
+
+  #parse(key: string): SeriesKey {
+    const parsed = this.#keys.get(key) ?? parseStoredKey(key);
+    this.#keys.set(key, parsed);
+    return parsed;
   }
 
   /** Returns the hosts whose `up` the selector matches. */

@@ -112,11 +112,19 @@ async function* decodeReports(
 ): AsyncGenerator<Batch> {
   const { scan, schemas } = selection;
   const { host } = parts.at(-1) as Part;
-  const needsRows = scan.content === 'reports' || parts.some((part) => part.host.mayConflict);
-  const runs = needsRows ? undefined : runsOf(parts, schemas, scan);
+  // A host that may have conflicting reports comes with all of its rows, so a table finds each conflict.
+  const runs = scan.content === 'reports' ? undefined : runsOf(parts, schemas, scan);
   if (runs === undefined) return yield* mergeRows(context, selection, parts);
-  for (const { keys, table, isFirst } of tablesOf(host, runs, selection)) {
+  let isVerified = false;
+  for (const { keys, mapped, isFirst } of splitColumns(host, runs, selection)) {
+    const table: ChunkTable = new ChunkTable(
+      mapped.map((run) => ({ ...run, isVerified })),
+      keys.length,
+      scan.unit,
+    );
     const { faults, isAscending } = table.decode();
+    // A checksum covers all columns of a chunk.
+    if (isFirst) isVerified = faults.length === 0;
     if (faults.length > 0) context.addGaps(faults.map((fault) => corruptChunkGap(host.hostId, fault)));
     // A later table fails this test only if the first table has lost a chunk to a corrupt column.
     if (!isAscending && isFirst) yield* mergeRows(context, selection, parts);
@@ -193,11 +201,15 @@ function rowWidth({ columns }: ScannedSchema): number {
 }
 
 /** Splits the selected series of a host into tables, in the order of their keys. */
-function* tablesOf(
+function* splitColumns(
   host: ScannedHost,
   runs: readonly Run[],
   selection: ScanSelection,
-): Generator<{ readonly keys: readonly string[]; readonly table: ChunkTable; readonly isFirst: boolean }> {
+): Generator<{
+  readonly keys: readonly string[];
+  readonly mapped: readonly (ChunkRun | RowRun)[];
+  readonly isFirst: boolean;
+}> {
   const selects = selection.selectorOf(host);
   const positionsOf = new Map<ScannedSchema, ReadonlyMap<string, number>>();
   const distinct = new Set<string>();
@@ -217,7 +229,7 @@ function* tablesOf(
       const positions = positionsOf.get(run.schema);
       return { ...run, sources: keys.map((key) => sourceColumn(run, positions?.get(key))) };
     });
-    yield { keys, table: new ChunkTable(mapped, keys.length, selection.scan.unit), isFirst: first === 0 };
+    yield { keys, mapped, isFirst: first === 0 };
   }
 }
 

@@ -5,7 +5,7 @@ import type { ChunkTable } from '@ringwatch/top-k/internal';
 import { seriesLabel, seriesLabels, targetLabels } from '../../model/host-labels.ts';
 import type { KeyedSeries } from '../../model/rolled-series.ts';
 import type { ScannedHost } from '../../port/scan-batch.ts';
-import { presentSamples, type SampleBatch, type TimeUnit } from '../batch.ts';
+import { hasAbsent, presentSamples, type SampleBatch, type TimeUnit } from '../batch.ts';
 
 export class TableBatch implements SampleBatch {
   readonly kind = 'samples';
@@ -40,10 +40,11 @@ export class TableBatch implements SampleBatch {
   #copySeries(): KeyedSeries[] {
     const { table } = this;
     const timestamps = table.samples.timestamps();
-    return this.keys.map((key, column) => ({
-      key,
-      labels: table.labels(column),
-      ...presentSamples(timestamps, table.samples.values(column)),
-    }));
+    return this.keys.map((key, column) => {
+      const values = table.samples.values(column);
+      // The timestamps of a table are distinct.
+      const samples = hasAbsent(values) ? presentSamples(timestamps, values) : { timestamps, values };
+      return { key, labels: table.labels(column), ...samples };
+    });
   }
 }
