@@ -110,3 +110,17 @@ test.each([
 ])('%s is loopback: %s', (host, expected) => {
   expect(isLoopback(host)).toBe(expected);
 });
+
+test('a synchronous flush writes the buffered lines, and returns if the output fails', async () => {
+  const logThree = (logger: ReturnType<typeof createLogger>): void => {
+    for (const n of [1, 2, 3]) logger.info({ n }, 'line');
+    logger.flushSync();
+  };
+  const path = join(folder, 'crash');
+  const descriptors = [openSync(path, 'a'), openSync('/dev/full', 'w')];
+  const loggers = descriptors.map((fd) => createLogger({ name: 'agent', fd }));
+  loggers.forEach(logThree);
+  expect(readFileSync(path, 'utf8')).toContain('"n":3');
+  await Promise.all(loggers.map((logger) => logger.flush()));
+  descriptors.forEach((fd) => closeSync(fd));
+});

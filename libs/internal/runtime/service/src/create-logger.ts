@@ -44,6 +44,8 @@ export interface CreateLoggerOptions {
 
 export function createLogger({ name, level = 'info', fd = 1 }: CreateLoggerOptions): ProcessLogger {
   const destination = pino.destination({ fd, sync: false, minLength: 1, maxLength: LOG_BUFFER_BYTES_MAX });
+  // pino calls this method at the exit, and the original retries a failing write forever.
+  destination.flushSync = () => quietly(() => writeBuffered(fd, destination as unknown as Buffered));
   const stacks = new SourceStacks(systemClock);
   const error = (thrown: Error): object => {
     const serialized = stdSerializers.err(thrown);
@@ -78,9 +80,28 @@ export function createLogger({ name, level = 'info', fd = 1 }: CreateLoggerOptio
     flush: () => flushed(destination),
     flushSync: () => {
       isExiting = true;
-      quietly(() => destination.flushSync());
+      destination.flushSync();
     },
   }) as unknown as ProcessLogger;
+}
+
+/** The private queue of pino's destination, which `create-logger.spec.ts` covers. */
+interface Buffered {
+  readonly _bufs: string[];
+}
+
+/** @throws if a write fails, or the reader stalls for {@link FLUSH_MAX_MS}. */
+function writeBuffered(fd: number, { _bufs: lines }: Buffered): void {
+  const deadlineMs = systemClock.monotonicMs() + FLUSH_MAX_MS;
+  const bytes = Buffer.from(lines.splice(0).join(''));
+  for (let at = 0; at < bytes.length;) {
+    try {
+      at += writeSync(fd, bytes, at);
+    } catch (error) {
+      const isFull = (error as NodeJS.ErrnoException).code === 'EAGAIN';
+      if (!isFull || systemClock.monotonicMs() > deadlineMs) throw error;
+    }
+  }
 }
 
 function flushed(destination: { flush(done: () => void): void }): Promise<void> {
