@@ -16,8 +16,9 @@ function formatWindow(step: number, intervalSeconds: number): string {
 /** Returns the four queries of the fleet page: the median, the 95th percentile, the worst, and the groups. */
 export function formerFleetCharts(view: View): Page[] {
   const step = stepFor(view.end - view.start);
+  const name = step <= INSTANT_STEP_MAX_SECONDS ? 'irate' : 'rate';
   const rate = (matchers: string): string =>
-    `${step <= INSTANT_STEP_MAX_SECONDS ? 'irate' : 'rate'}(cpu_seconds_total${matchers}[${formatWindow(step, 1)}])`;
+    `${name}(cpu_seconds_total${matchers}[${formatWindow(step, 1)}])`;
   const idle = rate('{mode=~"idle|iowait"}');
   const busyBy = (by: string): string =>
     view.hostCount > LARGE_HOSTS

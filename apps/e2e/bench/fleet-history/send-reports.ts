@@ -71,7 +71,7 @@ export async function continueReports(
   };
   const follow = async (): Promise<void> => {
     while (!stopped.signal.aborted) {
-      await delay(1_000 * from - nowMs());
+      await delay(Math.max(0, 1_000 * from - nowMs()));
       await catchUp();
     }
   };

@@ -73,7 +73,7 @@ export class System {
     return this.startApp('broker', [...BROKER_FLAGS, ...store, ...flags], instance);
   }
 
-  /** Waits until the broker has been idle, with the same blocks, for longer than a pass of its maintenance. */
+  /** Waits until the broker has been idle, with the same blocks, for longer than a maintenance pass. */
   async settle(broker: ChildApp): Promise<void> {
     const { folder } = this.#options;
     const isQuiet = async (): Promise<boolean> => {
