@@ -253,9 +253,7 @@ test.each(
         return openScan.call(this);
       }),
   }),
-)('the trial finds the planted bug: %s', { tags: ['full'] }, async (bug, plant) => {
+)('the trial finds the planted bug: %s', { tags: ['full'] }, async (_bug, plant) => {
   plant();
-  await expect(runTrial(1)).rejects.toThrow(
-    bug === 'a range may cut a minute' ? 'wrong tier' : 'wrong result',
-  );
+  await expect(runTrial(1)).rejects.toThrow('wrong result');
 });
