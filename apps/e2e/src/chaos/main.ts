@@ -57,7 +57,7 @@ import { scaleFullDisk } from './scale-full-disk.ts';
 import { scaleOut, scaleUpgrade } from './scale.ts';
 import { within, type Scenario } from './scenario.ts';
 import { deadCluster, routeChange, storeMove } from './storage-routes.ts';
-import { olderUpgrade, upgrade, version8Upgrade } from './upgrade.ts';
+import { olderUpgrade, upgrade, version8Upgrade, version9Upgrade } from './upgrade.ts';
 import { Trial, type StoreKind } from './trial.ts';
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
@@ -80,6 +80,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   renewal,
   'cluster-redis-outage': clusterRedisOutage,
   upgrade,
+  'version-9-upgrade': version9Upgrade,
   'version-8-upgrade': version8Upgrade,
   'older-upgrade': olderUpgrade,
   'rolling-restart': rollingRestart,

@@ -44,7 +44,12 @@ const WITH_GATEWAYS_PER_SECOND = 1_000;
 const TOLD_WITHIN_MS = 30_000;
 const POLL_MS = 100;
 
-export const upgrade = upgradeFrom({ commit: '02088004', clusterVersion: 9, hasFramedTransport: true });
+export const upgrade = upgradeFrom({ commit: 'f2b4a88d', clusterVersion: 10, hasFramedTransport: true });
+export const version9Upgrade = upgradeFrom({
+  commit: '02088004',
+  clusterVersion: 9,
+  hasFramedTransport: true,
+});
 export const version8Upgrade = upgradeFrom({
   commit: '00242430',
   clusterVersion: 8,
