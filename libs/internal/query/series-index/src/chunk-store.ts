@@ -12,7 +12,9 @@ import { COLUMN_VALUES_MAX, readDeltaColumn, writeDeltaColumn } from './delta-co
 import type { SampleList } from './sample-buffer.ts';
 
 export const WINDOW_MS = 600_000;
-export const CHUNK_SAMPLES = COLUMN_VALUES_MAX;
+export const CHUNK_SAMPLES_MAX = COLUMN_VALUES_MAX;
+/** The samples of a series that wait uncompressed for their chunk. Only frequent rows make longer chunks. */
+export const OPEN_SAMPLES = 32;
 export const NO_CHUNK = -1;
 
 /** An address is the number of a window, counted from the first, times this, plus an offset. */
@@ -175,7 +177,7 @@ export class ChunkStore {
   #readFound({ view, at, clockAddress, clock: cached }: Found, list: SampleList): void {
     const clock = cached.address === clockAddress ? cached : this.#clockAt(clockAddress);
     if (clock.serial === 0) this.#decode(clock);
-    list.reserve(CHUNK_SAMPLES);
+    list.reserve(CHUNK_SAMPLES_MAX);
     readDeltaColumn(new ByteReader(view, at + CHUNK.values), list.values, clock.count, list.length);
     list.appendClock(clock);
   }
@@ -226,7 +228,7 @@ export class ChunkStore {
       first: Number.NaN,
       last: Number.NaN,
       serial: 0,
-      stamps: new Float64Array(CHUNK_SAMPLES),
+      stamps: new Float64Array(CHUNK_SAMPLES_MAX),
     };
     return this.#clocks[entry];
   }

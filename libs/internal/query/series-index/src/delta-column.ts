@@ -8,7 +8,7 @@
  */
 import { readColumn, writeColumn, type ByteReader, type ByteWriter } from '@ringwatch/metrics/internal';
 
-export const COLUMN_VALUES_MAX = 32;
+export const COLUMN_VALUES_MAX = 128;
 
 const SCALES = Float64Array.of(1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9);
 /** 2^shift as a double, which multiplies without an overflow check. */

@@ -123,6 +123,14 @@ test('two hours of scrapes take about 1 KB a series, and eviction keeps it so', 
   expect(head.bytes / ids.length).toBeLessThan(1_100);
 });
 
+test('two hours of rows at one second take less than 0.45 bytes per constant sample', () => {
+  const { head, origin } = headWithOrigin();
+  const ids = Array.from({ length: 190 }, (_, i) => head.intern(origin, { name: `m${i}` }));
+  const values = Float64Array.from(ids);
+  for (let row = 0; row < 7_200; row++) head.appendRow(ids, START_MS + row * 1_000, values, 0);
+  expect(head.bytes / ids.length / 7_200).toBeLessThan(0.45);
+});
+
 test.each([1, 32, 33, 100])('loads of earlier samples join %i appended samples', (appended) => {
   const { head, origin } = headWithOrigin();
   const id = head.intern(origin, { name: 'a' });
@@ -149,11 +157,13 @@ test.each(SEEDS)(
     const schemas = [[0, 1, 2], [0, 1, 2, 3], [3], [2, 2], []];
     let ids = schemas[0] as number[];
     let absent = -1;
+    let intervalMs = 15_000;
     let nowMs = START_MS;
     for (let step = 0; step < 3_000; step++) {
-      if (below(100) === 0) ids = pick(schemas);
+      if (below(200) === 0) ids = pick(schemas);
       if (below(50) === 0) absent = below(6);
-      nowMs += below(100) === 0 ? pick([0, 3_600_000]) : 15_000;
+      if (below(300) === 0) intervalMs = pick([1_000, 1_000, 2_000, 15_000]);
+      nowMs += below(200) === 0 ? pick([0, 3_600_000]) : intervalMs;
       const values = Float64Array.from(ids, (id) =>
         id === absent || below(200) === 0 ? Number.NaN : below(99),
       );

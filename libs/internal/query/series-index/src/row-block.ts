@@ -1,21 +1,24 @@
 /** The newest rows of series that are written together. Appending a row is one copy. NaN means absent. */
-import { CHUNK_SAMPLES, type ChunkStore } from './chunk-store.ts';
+import { CHUNK_SAMPLES_MAX, OPEN_SAMPLES, type ChunkStore } from './chunk-store.ts';
 import type { SampleList } from './sample-buffer.ts';
 
 /** The estimated size of a block's objects. */
 const BLOCK_BYTES = 400;
+/** A block that fills within this time grows, because its longer chunks then save more than it costs. */
+const FREQUENT_MS = 80_000;
 
 export class RowBlock {
   count = 0;
   /** The times of all rows, and then the rows. */
-  readonly #cells: Float64Array;
+  #cells: Float64Array;
+  #capacity = OPEN_SAMPLES;
   readonly #width: number;
   #isDense = true;
 
   /** @param ids the series of each column. */
   constructor(readonly ids: readonly number[]) {
     this.#width = ids.length;
-    this.#cells = new Float64Array((1 + ids.length) * CHUNK_SAMPLES);
+    this.#cells = new Float64Array((1 + ids.length) * OPEN_SAMPLES);
   }
 
   get bytes(): number {
@@ -30,10 +33,26 @@ export class RowBlock {
     return this.#cells[this.count - 1] as number;
   }
 
+  get isFull(): boolean {
+    return this.count === this.#capacity;
+  }
+
+  /** Doubles the capacity. @returns false if the rows must become chunks instead. */
+  grow(): boolean {
+    const capacity = 2 * this.#capacity;
+    if (capacity > CHUNK_SAMPLES_MAX || this.lastMs - this.firstMs > FREQUENT_MS) return false;
+    const cells = new Float64Array((1 + this.#width) * capacity);
+    cells.set(this.#cells.subarray(0, this.#capacity));
+    cells.set(this.#cells.subarray(this.#capacity), capacity);
+    this.#cells = cells;
+    this.#capacity = capacity;
+    return true;
+  }
+
   push(timeMs: number, values: Float64Array, valuesAt: number): void {
     const cells = this.#cells;
     const width = this.#width;
-    const at = CHUNK_SAMPLES + this.count * width;
+    const at = this.#capacity + this.count * width;
     cells[this.count] = timeMs;
     if (this.count === 0) this.#isDense = true;
     for (let column = 0; column < width; column++) {
@@ -50,7 +69,7 @@ export class RowBlock {
     for (let row = this.count - 1; row >= 0; row--)
       if (
         (cells[row] as number) <= timeMs &&
-        !Number.isNaN(cells[CHUNK_SAMPLES + row * this.#width + column])
+        !Number.isNaN(cells[this.#capacity + row * this.#width + column])
       )
         return row;
     return -1;
@@ -71,7 +90,7 @@ export class RowBlock {
         newestChunks[id] as number,
         clock,
         cells,
-        CHUNK_SAMPLES + column,
+        this.#capacity + column,
         count,
         ids.length,
       );
@@ -81,14 +100,15 @@ export class RowBlock {
 
   /** Appends the samples of a column to `list`, from the row `first` on. */
   list(column: number, first: number, list: SampleList): void {
-    list.reserve(CHUNK_SAMPLES);
+    list.reserve(this.count);
     const { stamps, values } = list;
     const { count } = this;
     const cells = this.#cells;
     const width = this.#width;
+    const at = this.#capacity + column;
     let { length } = list;
     for (let row = first; row < count; row++) {
-      const value = cells[CHUNK_SAMPLES + row * width + column] as number;
+      const value = cells[at + row * width] as number;
       if (Number.isNaN(value)) continue;
       stamps[length] = cells[row] as number;
       values[length] = value;

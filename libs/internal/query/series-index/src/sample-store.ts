@@ -2,7 +2,7 @@
  * The recent samples of many series. A series has a chain of chunks, and then its newest samples either in a
  * slot or in a column of a row block. The first value of a timestamp wins. Hot path: no object per series.
  */
-import { CHUNK_SAMPLES, ChunkStore, NO_CHUNK } from './chunk-store.ts';
+import { CHUNK_SAMPLES_MAX, ChunkStore, NO_CHUNK, OPEN_SAMPLES } from './chunk-store.ts';
 import { RowBlock } from './row-block.ts';
 import { ReadList, SampleList, stampOf, type SampleBuffer, type Samples } from './sample-buffer.ts';
 import { SlotStore } from './slot-store.ts';
@@ -76,7 +76,7 @@ export class SampleStore {
     const current = this.#blocks[ids[0] as number];
     const block = current?.ids === ids && timeMs > current.lastMs ? current : this.#openBlock(ids, timeMs);
     if (block === undefined) return false;
-    if (block.count === CHUNK_SAMPLES) this.#sealBlock(block);
+    if (block.isFull) this.#makeRoom(block);
     block.push(timeMs, values, valuesAt);
     return true;
   }
@@ -175,7 +175,7 @@ export class SampleStore {
   #rewrite(id: number, kept: number): void {
     this.#slots.release(id);
     const first = list.search(this.floorMs);
-    const open = first + Math.trunc((list.length - first - 1) / CHUNK_SAMPLES) * CHUNK_SAMPLES;
+    const open = first + Math.trunc((list.length - first - 1) / OPEN_SAMPLES) * OPEN_SAMPLES;
     this.#newestChunks[id] = this.#writeListed(kept, first, open);
     this.#lastsMs[id] = -Infinity;
     this.#pushListed(id, open);
@@ -189,8 +189,8 @@ export class SampleStore {
   /** @returns the newest chunk. */
   #writeListed(previous: number, from: number, to: number): number {
     let chunk = previous;
-    for (let first = from; first < to; first += CHUNK_SAMPLES)
-      chunk = this.#chunks.write(chunk, list, first, Math.min(CHUNK_SAMPLES, to - first));
+    for (let first = from; first < to; first += CHUNK_SAMPLES_MAX)
+      chunk = this.#chunks.write(chunk, list, first, Math.min(CHUNK_SAMPLES_MAX, to - first));
     return chunk;
   }
 
@@ -202,7 +202,7 @@ export class SampleStore {
       if (timeMs <= this.lastMsOf(id)) return undefined;
       fullest = Math.max(fullest, this.#slots.countOf(id));
     }
-    if (fullest % CHUNK_SAMPLES !== 0 || new Set(ids).size < ids.length) return undefined;
+    if (fullest % OPEN_SAMPLES !== 0 || new Set(ids).size < ids.length) return undefined;
     const block = new RowBlock(ids);
     this.#blockBytes += block.bytes;
     for (const [column, id] of ids.entries()) {
@@ -226,6 +226,13 @@ export class SampleStore {
       this.#pushListed(id, list.search(this.floorMs));
       this.onRow(id, block.lastMs);
     }
+  }
+
+  #makeRoom(block: RowBlock): void {
+    const { bytes } = block;
+    const hasGrown = block.grow();
+    if (hasGrown) this.#blockBytes += block.bytes - bytes;
+    else this.#sealBlock(block);
   }
 
   #sealBlock(block: RowBlock): void {

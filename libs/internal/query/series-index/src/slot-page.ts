@@ -4,19 +4,19 @@
  *
  * The series of one target have equal offsets, so a page stores one offset per row until two slots disagree.
  */
-import { CHUNK_SAMPLES } from './chunk-store.ts';
+import { OPEN_SAMPLES } from './chunk-store.ts';
 import type { SampleList } from './sample-buffer.ts';
 
 export const PAGE_BITS = 6;
 export const PAGE_SLOTS = 1 << PAGE_BITS;
-export const PAGE_CELLS = PAGE_SLOTS * CHUNK_SAMPLES;
+export const PAGE_CELLS = PAGE_SLOTS * OPEN_SAMPLES;
 /** The size of a new page. */
-export const PAGE_BYTES = CHUNK_SAMPLES * 5;
+export const PAGE_BYTES = OPEN_SAMPLES * 5;
 
 export class SlotPage {
-  readonly #rowOffsets = new Int32Array(CHUNK_SAMPLES);
+  readonly #rowOffsets = new Int32Array(OPEN_SAMPLES);
   /** The number of slots that have a sample in each row. */
-  readonly #rowUsers = new Uint8Array(CHUNK_SAMPLES);
+  readonly #rowUsers = new Uint8Array(OPEN_SAMPLES);
   /** Once it exists, it replaces the two arrays of rows. */
   #cellOffsets: Int32Array | undefined;
 

@@ -1,5 +1,5 @@
 /** The newest samples of series that are written one by one, uncompressed, in a slot per series. Hot path. */
-import { CHUNK_SAMPLES } from './chunk-store.ts';
+import { OPEN_SAMPLES } from './chunk-store.ts';
 import type { SampleList } from './sample-buffer.ts';
 import { PAGE_BITS, PAGE_BYTES, PAGE_SLOTS, SlotPage } from './slot-page.ts';
 import { SlotValues } from './slot-values.ts';
@@ -39,7 +39,7 @@ export class SlotStore {
   }
 
   hasRoom(id: number, timeMs: number): boolean {
-    return this.countOf(id) < CHUNK_SAMPLES && timeMs - this.firstMsOf(id) <= SLOT_MS_MAX;
+    return this.countOf(id) < OPEN_SAMPLES && timeMs - this.firstMsOf(id) <= SLOT_MS_MAX;
   }
 
   push(id: number, stamp: number, value: number): void {
