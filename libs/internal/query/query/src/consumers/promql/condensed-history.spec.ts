@@ -13,6 +13,7 @@ import { seedList } from '../../../../../../../tools/services/seeds.mjs';
 import { ask, reportOf } from '../../query-bench.suite.ts';
 import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
 import { PartitionBlocks } from '../../sources/blocks/partition-blocks.ts';
+import { TableBatch } from '../../sources/windows/table-batch.ts';
 import { planDeletion } from '../deletion/plan-deletion.ts';
 import { HOUR } from '../typed/typed-bench.suite.ts';
 import { RollupBench } from './rollup-bench.suite.ts';
@@ -50,6 +51,7 @@ class Trial {
     await bench.submit(...this.#reports('sparse', 20));
     await submitSamples(bench, [...this.#samples()]);
     await bench.settle();
+    await this.#compareWindows();
     bench.allowsMinutes = false;
     const { history } = await bench.seal();
     this.#thread = bench.headThread(undefined, undefined, undefined, { holdBlocks: () => history.hold() });
@@ -71,6 +73,14 @@ class Trial {
     for (const { name, bytes } of history.rawBlocks.flatMap((block) => minuteBlockOf(block) ?? []))
       await history.reader.bucket.put(name, [Buffer.alloc(bytes)]);
     await this.#compare('corrupt minute blocks', 'samples');
+  }
+
+  /** As on Redis without a bucket: all history before the head is in windows. */
+  async #compareWindows() {
+    this.#thread = this.bench.headThread();
+    const condense = vi.spyOn(TableBatch.prototype, 'condense');
+    await this.#compare('without blocks', 'samples');
+    expect(condense, `wrong tier, seed ${this.seed}, without blocks`).toHaveBeenCalled();
   }
 
   /** @param tier the tier that serves whole minutes. */

@@ -22,6 +22,7 @@ import { LabelScan } from './label-scan.ts';
 import { RegexMatchers } from '../regex-matchers.ts';
 import type { ColumnScan } from './scan-selection.ts';
 import { scanTables } from './scan-tables.ts';
+import { TableBatch } from './table-batch.ts';
 
 export const WINDOW_SOURCE: Source = {
   async select(read) {
@@ -50,12 +51,17 @@ async function* scanSlice(
   const upFilter = request.reportTimes === 'up' ? new SeriesFilter(regexes.plain) : undefined;
   const hasRegexes = regexes.names.length > 0;
   const scan = { ...toScan(request, slice, matchers), wants: feedback.wants };
+  // The merge copies the series that continue in the head. Only the blocks' own source can rule out an overlap.
+  const mayCondense = slice.endMs < request.endMs && slice.skipsBlocks === undefined;
+  const condenserOf = mayCondense && request.metrics === undefined ? feedback.condenserOf : undefined;
   for await (const scanned of scanTables(context, scan)) {
     const { hostId, skipsReports = false } = scanned.host;
     // A host without reports in this slice may have some in the blocks.
     const batch = skipsReports && slice.skipsBlocks ? { ...scanned, host: { hostId } } : scanned;
     if (upFilter !== undefined && !batch.series.some(({ labels }) => upFilter.matches(labels))) continue;
-    yield [hasRegexes ? await applyRegexes(batch, regexes) : batch];
+    const matching = hasRegexes ? await applyRegexes(batch, regexes) : batch;
+    const isCondensed = condenserOf !== undefined && matching instanceof TableBatch;
+    yield [isCondensed ? matching.condense(condenserOf) : matching];
   }
 }
 
