@@ -7,6 +7,7 @@
  *    could hold the bytes of a server that replaced the store during the scan.
  * 3. Corrupt chunks and the responses of Redis replicas are never cached. Neither is a host with history in
  *    several storage clusters, because moving it changes its windows without a log entry.
+ * 4. A full cache admits few windows. A range that exceeds it would otherwise replace each entry before its use.
  */
 import type { Clock } from '@ringwatch/kernel';
 import { openChunk, splitChunks } from '@ringwatch/metrics';
@@ -19,6 +20,8 @@ import { generationOf, storeStamp } from './cache-stamps.ts';
 
 /** The estimated size of an entry's key and objects. */
 const ENTRY_BYTES = 400;
+/** A full cache admits one of this many windows. */
+const ADMITS_EVERY = 16;
 
 interface Entry {
   readonly value: Uint8Array;
@@ -38,6 +41,7 @@ export interface CachedScan {
 export class ChunkCache {
   readonly #entries: LRUCache<string, Entry>;
   readonly #counts = { hits: 0, misses: 0 };
+  #offered = 0;
 
   /** @param bytesMax at least 1. */
   constructor(
@@ -76,7 +80,7 @@ export class ChunkCache {
         this.#counts[outcome]++;
         const fill = (read: Uint8Array): void => {
           // The copy does not keep the socket's buffer in memory.
-          if (isIntact(read))
+          if (this.#admits(read) && isIntact(read))
             this.#entries.set(key, { value: new Uint8Array(read), stamp, sinceIndex, revision, scan });
         };
         return { value, fill };
@@ -89,6 +93,13 @@ export class ChunkCache {
       }
     };
     return { cacheOf, confirming };
+  }
+
+  #admits({ length }: Uint8Array): boolean {
+    const { calculatedSize, maxSize } = this.#entries;
+    if (calculatedSize + ENTRY_BYTES + length <= maxSize) return true;
+    this.#offered++;
+    return this.#offered % ADMITS_EVERY === 0;
   }
 
   #find(key: string, wanted: Omit<Entry, 'value'>): Uint8Array | undefined {
