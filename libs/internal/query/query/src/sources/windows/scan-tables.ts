@@ -15,13 +15,15 @@ import type { ScanBatch, ScannedHost, ScannedSchema } from '../../port/scan-batc
 import { createBatch, type Batch } from '../batch.ts';
 import type { SourceContext } from '../source-context.ts';
 import { attachRollups } from './attach-rollups.ts';
-import { BATCH_CELLS, CHUNK_WORK, corruptChunkGap, HOST_WORK, HostDecoder } from './host-decoder.ts';
+import { CHUNK_WORK, corruptChunkGap, HOST_WORK, HostDecoder } from './host-decoder.ts';
 import { PageDecoder } from './page-decoder.ts';
 import { ScanSelection, type ColumnScan } from './scan-selection.ts';
 import { TableBatch } from './table-batch.ts';
 
 /** A table is dense, so series that exist in only one of a host's schemas waste its cells. */
 const SCHEMAS_MAX = 8;
+/** Each table copies all chunks of its host to the kernel, so a table has room for a dozen series of a day. */
+const TABLE_CELLS = 1024 * 1024;
 
 interface Part {
   readonly batch: ScanBatch;
@@ -222,7 +224,7 @@ function* splitColumns(
     for (const key of positions.keys()) distinct.add(key);
   }
   const all = [...distinct].sort();
-  const size = Math.max(1, Math.floor(BATCH_CELLS / rows));
+  const size = Math.max(1, Math.floor(TABLE_CELLS / rows));
   for (let first = 0; first < all.length; first += size) {
     const keys = all.slice(first, first + size);
     const mapped = runs.map((run) => {
