@@ -6,13 +6,13 @@ import { ENTRY_AGE_MS_MAX } from '../../runtime/cache-usage.ts';
 import { ChunkCache } from './chunk-cache.ts';
 
 /** One host with one stored report in each of two windows. */
-async function setUp() {
+async function setUp(bytesMax = 100_000) {
   const bench = new QueryBench('shared');
   const old = Math.floor(bench.now / 600) * 600 - 3_600;
   await bench.submit(reportOf('a', old, { load: 1 }), reportOf('a', old + 1_200, { load: 2 }));
   await bench.advance(90);
   const clock = { nowMs: 0, monotonicMs: () => clock.nowMs };
-  const reader = bench.readerWith(new ChunkCache(100_000, clock));
+  const reader = bench.readerWith(new ChunkCache(bytesMax, clock));
   const request = { start: old, end: bench.now, matchers: [], content: 'samples' } as const;
   const scan = async (): Promise<unknown> => {
     let counts: unknown;
@@ -60,6 +60,13 @@ test('a host is cached beside a raw tier, but not while it has two packed histor
   expect(await scan()).toEqual({ hits: 0, misses: 2 });
   histories.mockReturnValue([packed, packed]);
   expect(await scan()).toEqual({ hits: 0, misses: 0 });
+});
+
+test('a range that exceeds the cache still gets hits', async () => {
+  const { scan } = await setUp(800);
+  await scan();
+  expect(await scan()).toEqual({ hits: 1, misses: 1 });
+  expect(await scan()).toEqual({ hits: 1, misses: 1 });
 });
 
 test('a corrupt chunk is not cached', async () => {

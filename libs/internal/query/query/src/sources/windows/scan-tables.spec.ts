@@ -82,7 +82,7 @@ test.each<StoreKind>(IS_FULL ? ['raw', 'shared', 'local'] : ['raw', 'local'])(
 
 test('a wide host is decoded in several tables, and each series is counted once', async () => {
   const bench = new QueryBench();
-  const keys = Array.from({ length: 2_000 }, (_, i) => `b_total{x="${i}"}`);
+  const keys = Array.from({ length: 8_000 }, (_, i) => `b_total{x="${i}"}`);
   for (let round = 0; round < 140; round++) {
     await bench.submit(
       reportOf('wide', bench.now, Object.fromEntries(keys.map((key, i) => [key, i * round]))),
@@ -99,6 +99,6 @@ test('a wide host is decoded in several tables, and each series is counted once'
   const sizes: number[] = [];
   for await (const decoded of scanTables(bench.context(), scan))
     if (decoded.table) sizes.push(decoded.table.size);
-  expect(sizes).toEqual([1_872, 128]);
+  expect(sizes).toEqual([7_489, 511]);
   await expectSameResults(bench, 'increase(b_total[1m])', 'wide');
 }, 120_000);
