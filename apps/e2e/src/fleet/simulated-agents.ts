@@ -16,9 +16,9 @@ export interface AgentStream {
 /** The client of real agents. */
 export function openIngestStream(
   host: number,
-  options: Pick<IngestStreamOptions, 'brokers' | 'credentials'>,
+  options: Pick<IngestStreamOptions, 'brokers' | 'credentials' | 'sharesCommits'>,
 ): AgentStream {
-  const stream = new IngestStream({ ...options, key: hostIdOf(host), sharesCommits: true });
+  const stream = new IngestStream({ sharesCommits: true, ...options, key: hostIdOf(host) });
   return {
     async send(reports) {
       const [refusal] = (await stream.send(reports)).refusals;
@@ -32,6 +32,8 @@ export interface AgentOptions {
   readonly connect: (host: number) => AgentStream;
   /** The time of step 0, in Unix milliseconds. */
   readonly firstMs: number;
+  /** The step of the first report. Default: 0. */
+  readonly firstStep?: number;
 }
 
 /** The reports of one agent. */
@@ -87,7 +89,8 @@ class SimulatedAgent {
     this.#isSending = true;
     while (this.acknowledged < this.#fleet.steps) {
       const length = Math.min(this.#fleet.steps - this.acknowledged, BATCH_REPORTS_MAX);
-      const reports = Array.from({ length }, (_, i) => this.#source.reportAt(this.acknowledged + i));
+      const first = this.#fleet.firstStep + this.acknowledged;
+      const reports = Array.from({ length }, (_, i) => this.#source.reportAt(first + i));
       await this.stream.send(reports);
       this.acknowledged += length;
     }
@@ -106,6 +109,10 @@ export class SimulatedAgents {
   constructor(count: number, options: AgentOptions) {
     this.#count = count;
     this.#options = options;
+  }
+
+  get firstStep(): number {
+    return this.#options.firstStep ?? 0;
   }
 
   /** The acknowledged reports of all agents. */

@@ -1,0 +1,121 @@
+/**
+ * Three brokers under a fleet: their memory, the cost of a restart, and the service beside a slow broker.
+ * docs/benchmarks.md has the method.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { stopAll, type ChildApp } from '@ringwatch/testing';
+import { clusterAt, memberAt } from '../src/cluster/cluster-state.ts';
+import { addTimedRule, observeService, type FleetService } from '../src/fleet/fleet-service.ts';
+import { RunningFleet } from '../src/fleet/running-fleet.ts';
+import { SLOW_FAULTS } from '../src/fleet/slow-faults.ts';
+import { anonymousMibOf, cpuSecondsOf } from '../src/process-usage.ts';
+import { scrape } from '../src/scrape.ts';
+import { ROOT } from '../src/system.ts';
+import { until } from '../src/until.ts';
+
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    checkout: { type: 'string', default: ROOT },
+    hosts: { type: 'string', default: '200' },
+    minutes: { type: 'string', default: '120' },
+    'fault-seconds': { type: 'string', default: '45' },
+    'serve-seconds': { type: 'string', default: '0' },
+  },
+});
+const STEADY_MS = 20_000;
+/** Longer than the recovery of a slow broker, and the hold-down of leaders. */
+const RETURN_MS = 180_000;
+/** A head is loaded when it has not grown by this part for some seconds. New reports add less. */
+const LOADED = { growth: 0.02, seconds: 8 };
+
+function print(name: string, value: number, unit: string, more = {}): void {
+  console.log(
+    JSON.stringify({ bench: 'fleet-recovery', name, value: Number(value.toPrecision(3)), unit, ...more }),
+  );
+}
+
+function printService(subject: string, { writeMs, ruleMs, queryMs, ...rest }: FleetService): void {
+  print(`${subject}: longest pause of writes`, writeMs / 1_000, 's');
+  print(`${subject}: longest pause of rules`, ruleMs / 1_000, 's');
+  print(`${subject}: worst small query`, queryMs / 1_000, 's', rest);
+}
+
+/** Returns the CPU seconds of a broker at the last growth of its head. It needs no signal of one release. */
+async function findWarmCpu(broker: ChildApp): Promise<number> {
+  let grown = { bytes: 0, atMs: Infinity, cpuSeconds: 0 };
+  const isLoaded = async (): Promise<boolean> => {
+    const [bytes = 0] = await scrape(broker.http, 'ringwatch_query_head_bytes');
+    if (bytes > grown.bytes * (1 + LOADED.growth))
+      grown = { bytes, atMs: performance.now(), cpuSeconds: cpuSecondsOf(broker.pid) };
+    return performance.now() - grown.atMs > 1_000 * LOADED.seconds;
+  };
+  await until('a loaded head', isLoaded, { timeoutMs: 900_000, intervalMs: 500 });
+  return grown.cpuSeconds;
+}
+
+async function measureRestart(fleet: RunningFleet, before: FleetService): Promise<void> {
+  const { cluster } = fleet;
+  const index = cluster.brokers.length - 1;
+  const after = await observeService(fleet, async () => {
+    await cluster.brokers[index]?.kill();
+    const broker = await cluster.restart(index);
+    print('CPU from a start until warm', await findWarmCpu(broker), 's');
+    print('anonymous memory after a restart', anonymousMibOf(broker.pid), 'MiB');
+  });
+  printService('restart', after);
+  print('worst small query after a restart, over the worst before', after.queryMs / before.queryMs, 'times');
+}
+
+/** The fault hits the broker that evaluates the rules. */
+async function measureFault(fleet: RunningFleet, name: string): Promise<void> {
+  const { brokers } = fleet.cluster;
+  const fault = SLOW_FAULTS[name];
+  if (fault === undefined)
+    throw new Error(`unknown part ${name}: expected restart or one of the slow faults`);
+  const view = await clusterAt(brokers[0] as ChildApp);
+  const victim = brokers.find((broker) => memberAt(view, broker).id === view.leader) as ChildApp;
+  const service = await observeService(fleet, async () => {
+    await delay(2_000);
+    await fault.inject(victim, fleet.options.folder, () => delay(1_000 * Number(options['fault-seconds'])));
+    await delay(10_000);
+  });
+  printService(name, service);
+  if (name === parts.at(-1)) return;
+  const leadsAgain = async (): Promise<boolean> =>
+    (await clusterAt(victim)).partitions.every(({ leader, wanted }) => leader === wanted[0]);
+  await until('the return of the leaders', leadsAgain, { timeoutMs: RETURN_MS });
+}
+
+const parts = positionals.length > 0 ? positionals : ['restart', ...Object.keys(SLOW_FAULTS)];
+const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fleet-recovery-'));
+try {
+  const { checkout, hosts, minutes } = options;
+  const fleet = await RunningFleet.start({
+    checkout,
+    folder,
+    hosts: Number(hosts),
+    minutes: Number(minutes),
+  });
+  const { brokers } = fleet.cluster;
+  await addTimedRule(fleet);
+  await observeService(fleet, async () => void (await Promise.all(brokers.map(findWarmCpu))));
+  const before = await observeService(fleet, () => delay(STEADY_MS));
+  printService('steady', before);
+  const mibs = brokers.map(({ pid }) => Math.round(anonymousMibOf(pid)));
+  print('anonymous memory of a broker', mibs.reduce((sum, mib) => sum + mib) / mibs.length, 'MiB', { mibs });
+  for (const part of parts)
+    await (part === 'restart' ? measureRestart(fleet, before) : measureFault(fleet, part));
+  console.error(
+    `fleet-recovery: the brokers are ${brokers.map(({ pid, http }) => `${pid} ${http}`).join(', ')}`,
+  );
+  await delay(1_000 * Number(options['serve-seconds']));
+  await fleet.stopAndCheck();
+} finally {
+  await stopAll();
+  rmSync(folder, { recursive: true, force: true });
+}
