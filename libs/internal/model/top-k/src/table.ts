@@ -83,9 +83,14 @@ export abstract class Table {
 
   /** A copy of a column. */
   values(column: number): Float64Array {
+    return this.borrowValues(column).slice();
+  }
+
+  /** A column in the kernel's memory, which is valid until the next use of a kernel. */
+  borrowValues(column: number): Float64Array {
     const { kernel, rows, stride } = this.layout();
     const at = kernel.heap / 8 + (column + 1) * stride;
-    return kernel.doubles.slice(at, at + rows);
+    return kernel.doubles.subarray(at, at + rows);
   }
 
   /** Acquires the kernel and fills its heap. */

@@ -36,9 +36,11 @@ export function writeDeltaColumn(
   stride = 1,
 ): void {
   to.reserve(32 + 4 * count);
+  // A constant has the encoding of its first value alone.
+  const length = isConstant(values, count, from, stride) ? 1 : count;
   let exponent = 0;
-  while (exponent < SCALES.length && !scaleToIntegers(values, count, from, stride, exponent)) exponent++;
-  const isWritten = exponent < SCALES.length && writeIntegers(to, count, exponent);
+  while (exponent < SCALES.length && !scaleToIntegers(values, length, from, stride, exponent)) exponent++;
+  const isWritten = exponent < SCALES.length && writeIntegers(to, length, exponent);
   if (isWritten) return;
   to.u8(GENERAL);
   writeColumn(to, values, count, from, stride);
@@ -64,6 +66,15 @@ export function readDeltaColumn(from: ByteReader, into: Float64Array, count: num
     integer += smallest + residual * factor;
     into[i] = integer / scale;
   }
+}
+
+function isConstant(values: Float64Array, count: number, from: number, stride: number): boolean {
+  const first = values[from] as number;
+  for (let i = 1, at = from + stride; i < count; i++, at += stride) {
+    const value = values[at] as number;
+    if (value !== first || Object.is(value, -0)) return false;
+  }
+  return true;
 }
 
 /** Fills `integers`. @returns false if a value would not be restored bit for bit. */

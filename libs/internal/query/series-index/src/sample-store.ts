@@ -10,6 +10,13 @@ import { withCapacity } from './with-capacity.ts';
 
 const SERIES_BYTES = 28;
 
+/** The clocks of consecutive chunks, from the position `first` of their timestamps on. */
+interface WrittenClocks {
+  readonly floorMs: number;
+  readonly first: number;
+  readonly clocks: readonly number[];
+}
+
 const list = new SampleList();
 const readList = new ReadList();
 /** The samples of the next chunk. */
@@ -25,6 +32,7 @@ export class SampleStore {
   /** The time of the last sample in the chunks and the slot. */
   #lastsMs = new Float64Array(0);
   #blockBytes = 0;
+  readonly #writtenClocks = new WeakMap<Float64Array, WrittenClocks>();
 
   /**
    * @param floorMs the start of a window. Older samples are not kept.
@@ -92,8 +100,7 @@ export class SampleStore {
   prepend(id: number, samples: Samples): void {
     const lastMs = samples.timestamps.at(-1) as number;
     if (lastMs >= (this.#blocks[id]?.firstMs ?? Infinity)) this.#closeBlockOf(id);
-    listSamples(samples);
-    const chunk = this.#writeListed(NO_CHUNK, list.search(this.floorMs), list.length);
+    const chunk = this.#writeAll(samples);
     this.#newestChunks[id] = this.#chunks.prepend(this.#newestChunks[id] as number, chunk);
     this.#lastsMs[id] = Math.max(this.#lastsMs[id] as number, lastMs);
   }
@@ -184,6 +191,45 @@ export class SampleStore {
   #pushListed(id: number, first: number): void {
     for (let i = first; i < list.length; i++)
       this.#push(id, list.stamps[i] as number, list.values[i] as number);
+  }
+
+  /** Writes the samples from the floor on. @returns the newest chunk. */
+  #writeAll(samples: Samples): number {
+    const { timestamps, values, stale } = samples;
+    if (stale !== undefined) {
+      listSamples(samples);
+      return this.#writeListed(NO_CHUNK, list.search(this.floorMs), list.length);
+    }
+    const { first, clocks } = this.#writeClocks(timestamps);
+    let chunk = NO_CHUNK;
+    for (const [i, clock] of clocks.entries()) {
+      const from = first + i * CHUNK_SAMPLES_MAX;
+      chunk = this.#chunks.writeValues(
+        chunk,
+        clock,
+        values,
+        from,
+        Math.min(CHUNK_SAMPLES_MAX, values.length - from),
+      );
+    }
+    return chunk;
+  }
+
+  /** The series of a loaded host share their array of timestamps, which is then compared only once. */
+  #writeClocks(timestamps: Float64Array): WrittenClocks {
+    const known = this.#writtenClocks.get(timestamps);
+    if (known?.floorMs === this.floorMs) return known;
+    const { floorMs } = this;
+    const found = timestamps.findIndex((timeMs) => timeMs >= floorMs);
+    const first = found < 0 ? timestamps.length : found;
+    const clocks: number[] = [];
+    for (let from = first; from < timestamps.length; from += CHUNK_SAMPLES_MAX)
+      clocks.push(
+        this.#chunks.writeClock(timestamps, from, Math.min(CHUNK_SAMPLES_MAX, timestamps.length - from)),
+      );
+    const written = { floorMs, first, clocks };
+    if (clocks.length > 1) this.#writtenClocks.set(timestamps, written);
+    return written;
   }
 
   /** @returns the newest chunk. */

@@ -91,7 +91,7 @@ export function roundToMs(times: Float64Array): Float64Array {
 }
 
 /** Returns the values of a series at `times`, which include all of its timestamps. NaN means absent. */
-export function alignValues(series: Series | undefined, times: Float64Array): Float64Array {
+export function alignValues(series: Omit<Series, 'labels'> | undefined, times: Float64Array): Float64Array {
   if (series?.values.length === times.length) return series.values;
   const aligned = new Float64Array(times.length).fill(Number.NaN);
   let next = 0;

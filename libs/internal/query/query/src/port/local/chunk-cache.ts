@@ -7,7 +7,8 @@
  *    could hold the bytes of a server that replaced the store during the scan.
  * 3. Corrupt chunks and the responses of Redis replicas are never cached. Neither is a host with history in
  *    several storage clusters, because moving it changes its windows without a log entry.
- * 4. A full cache admits few windows. A range that exceeds it would otherwise replace each entry before its use.
+ * 4. A full cache admits few windows. A range that exceeds it would otherwise replace each entry before its
+ *    use.
  */
 import type { Clock } from '@ringwatch/kernel';
 import { openChunk, splitChunks } from '@ringwatch/metrics';

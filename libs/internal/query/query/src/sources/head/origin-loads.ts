@@ -6,14 +6,17 @@ import { labelsOfKey } from '../../model/key-labels.ts';
 import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { UP } from '../../model/up.ts';
 import { scanRangeOf, type ScanRequest } from '../../port/scan-batch.ts';
-import { alignValues, presentSamples, REPORTS_KEY, roundToMs, type Batch } from '../batch.ts';
+import { alignValues, presentSamples, REPORTS_KEY, roundToMs } from '../batch.ts';
 import type { SourceContext } from '../source-context.ts';
 import { scanTables } from '../windows/scan-tables.ts';
+import { TableBatch } from '../windows/table-batch.ts';
 import { UNREPORTED_UP, type HostOrigin } from './host-origin.ts';
 
 const SERIES_WORK = 300;
 const SAMPLE_WORK = 5;
 const NO_TIMES = new Float64Array(0);
+
+type Column = Omit<KeyedSeries, 'labels'>;
 
 export interface Load {
   readonly context: SourceContext;
@@ -63,7 +66,8 @@ async function loadImported(load: Load): Promise<void> {
   for await (const decoded of scanTables(context, scan)) {
     const origin = originOf(load, decoded.host.hostId);
     for (const series of decoded.series) {
-      const pause = store(load, origin, origin.head.intern(origin, series.labels), series);
+      store(load, origin, origin.head.intern(origin, series.labels), series);
+      const pause = context.checkpoint(workOf(series));
       if (pause !== undefined) await pause;
     }
     load.onGrown();
@@ -71,65 +75,88 @@ async function loadImported(load: Load): Promise<void> {
 }
 
 async function loadReports(load: Load): Promise<void> {
-  const scan = { ...requestOf(load), content: 'reports', unit: 's' } as const;
-  let ofHost: Batch[] = [];
+  const scan = { ...requestOf(load), content: 'reports', prefersTables: true, unit: 's' } as const;
+  let host: HostLoad | undefined;
   for await (const batch of scanTables(load.context, scan)) {
-    if (ofHost.length > 0 && batch.series[0]?.key === REPORTS_KEY) {
-      await storeReports(load, ofHost);
-      ofHost = [];
+    const all = batch instanceof TableBatch ? batch.borrowSeries() : batch.series;
+    let work = 0;
+    // A pause between the series of a table would let a query overwrite their values.
+    for (const series of all) {
+      if (series.key === REPORTS_KEY) {
+        host?.finish();
+        host = new HostLoad(load, originOf(load, batch.host.hostId), series);
+      } else host?.add(series);
+      work += workOf(series);
     }
-    ofHost.push(batch);
+    load.onGrown();
+    await load.context.checkpoint(work);
   }
-  if (ofHost.length > 0) await storeReports(load, ofHost);
+  host?.finish();
 }
 
-/** @param batches all batches of one host. */
-async function storeReports(load: Load, batches: readonly Batch[]): Promise<void> {
-  const origin = originOf(load, (batches[0] as Batch).host.hostId);
-  const [reports, ...all] = batches.flatMap(({ series }) => series) as [KeyedSeries, ...KeyedSeries[]];
-  const timestamps = roundToMs(reports.timestamps);
-  if (timestamps.some((timeMs, row) => timeMs / 1_000 !== reports.timestamps[row])) origin.isVerbatim = false;
-  let ups: Float64Array = new Float64Array(timestamps.length).fill(UNREPORTED_UP);
-  // An earlier load with a gap may have stored a report that loses its timestamp to a stored report.
-  const retain = (id: number, kept: Float64Array): void =>
-    origin.head.retain(id, Math.min(origin.completeFromMs, load.span.endMs + 1), kept, load.buffer);
-  // Most keys are in the host's current schema, and need no lookup of their labels.
-  const currentIds = new Map(origin.schema?.texts.map((key, column) => [key, origin.ids[column]]));
-  const absent = new Set(origin.reportedIds.filter((id) => id !== origin.upId));
-  for (const series of all) {
-    const { key } = series;
-    const values = alignValues(series, reports.timestamps);
-    if (key === UP) {
-      ups = values.map((value) => (Number.isNaN(value) ? UNREPORTED_UP : value));
-      continue;
-    }
-    const id = currentIds.get(key) ?? origin.internReported(parseStoredKey(key));
-    const samples = presentSamples(timestamps, values);
-    if (absent.has(id)) retain(id, samples.timestamps);
-    absent.delete(id);
-    const pause = store(load, origin, id, samples);
-    if (pause !== undefined) await pause;
+/** Stores the reports of one host, series by series. */
+class HostLoad {
+  readonly #timestamps: Float64Array;
+  #ups: Float64Array;
+  /** Most keys are in the host's current schema, and need no lookup of their labels. */
+  readonly #currentIds: ReadonlyMap<string, number | undefined>;
+  /** The series that the scan has not delivered so far. */
+  readonly #absent: Set<number>;
+
+  /** @param reports the series `REPORTS_KEY`. */
+  constructor(
+    private readonly load: Load,
+    private readonly origin: HostOrigin,
+    private readonly reports: Column,
+  ) {
+    this.#timestamps = roundToMs(reports.timestamps);
+    if (this.#timestamps.some((timeMs, row) => timeMs / 1_000 !== reports.timestamps[row]))
+      origin.isVerbatim = false;
+    this.#ups = new Float64Array(this.#timestamps.length).fill(UNREPORTED_UP);
+    this.#currentIds = new Map(origin.schema?.texts.map((key, column) => [key, origin.ids[column]]));
+    this.#absent = new Set(origin.reportedIds.filter((id) => id !== origin.upId));
   }
-  for (const id of absent) retain(id, NO_TIMES);
-  // The last of several reports within one millisecond decides `up`. Both series must keep the same rows.
-  const isLast = (_: number, row: number): boolean => timestamps[row] !== timestamps[row + 1];
-  const distinct = timestamps.filter(isLast);
-  const intervals = reports.values.filter(isLast);
-  const pauses = [
-    store(load, origin, origin.upId, { timestamps: distinct, values: ups.filter(isLast) }),
-    store(load, origin, origin.intervalId, { timestamps: distinct, values: intervals }),
-  ];
-  for (const pause of pauses) await pause;
-  load.onGrown();
+
+  add(series: Column): void {
+    const { load, origin } = this;
+    const values = alignValues(series, this.reports.timestamps);
+    if (series.key === UP) {
+      this.#ups = values.map((value) => (Number.isNaN(value) ? UNREPORTED_UP : value));
+      return;
+    }
+    const samples = presentSamples(this.#timestamps, values);
+    if (samples.values.length === 0) return;
+    const id = this.#currentIds.get(series.key) ?? origin.internReported(parseStoredKey(series.key));
+    if (this.#absent.has(id)) this.#retain(id, samples.timestamps);
+    this.#absent.delete(id);
+    store(load, origin, id, samples);
+  }
+
+  finish(): void {
+    const { load, origin } = this;
+    const all = this.#timestamps;
+    for (const id of this.#absent) this.#retain(id, NO_TIMES);
+    // The last of several reports within one millisecond decides `up`. Both series must keep the same rows.
+    const isLast = (_: number, row: number): boolean => all[row] !== all[row + 1];
+    const timestamps = all.filter(isLast);
+    store(load, origin, origin.upId, { timestamps, values: this.#ups.filter(isLast) });
+    store(load, origin, origin.intervalId, { timestamps, values: this.reports.values.filter(isLast) });
+    load.onGrown();
+  }
+
+  /** An earlier load with a gap may have stored a report that loses its timestamp to a stored report. */
+  #retain(id: number, kept: Float64Array): void {
+    const { load, origin } = this;
+    origin.head.retain(id, Math.min(origin.completeFromMs, load.span.endMs + 1), kept, load.buffer);
+  }
+}
+
+function workOf({ values }: Column): number {
+  return SERIES_WORK + values.length * SAMPLE_WORK;
 }
 
 /** Leaves the complete part of the origin alone, because the scan may turn out to have a gap. */
-function store(
-  { context, buffer, nowMs }: Load,
-  origin: HostOrigin,
-  id: number,
-  samples: Samples,
-): Promise<void> | undefined {
+function store({ buffer, nowMs }: Load, origin: HostOrigin, id: number, samples: Samples): void {
   const { timestamps, values, stale } = samples;
   const count = timestamps.findLastIndex((timeMs) => timeMs < origin.completeFromMs) + 1;
   const end = origin.future?.omit(timestamps, count, nowMs) ?? count;
@@ -143,7 +170,6 @@ function store(
           stale: stale?.subarray(0, end),
         };
   origin.head.load(id, missing, buffer);
-  return context.checkpoint(SERIES_WORK + end * SAMPLE_WORK);
 }
 
 function requestOf({ origins, span }: Load): Omit<ScanRequest, 'content'> {

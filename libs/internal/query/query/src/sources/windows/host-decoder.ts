@@ -16,7 +16,7 @@ import type { ColumnScan, ScanSelection } from './scan-selection.ts';
 export const HOST_WORK = 500;
 export const CHUNK_WORK = 300;
 /** A batch has about this many cells, which bounds the time and memory of one decoding step. */
-export const BATCH_CELLS = 256 * 1024;
+const BATCH_CELLS = 256 * 1024;
 
 export function corruptChunkGap(hostId: string, { detail }: Fault): Missing {
   return { what: 'report', why: `packed reports of ${hostId} cannot be read: ${detail}`, cause: 'corrupt' };
@@ -33,6 +33,7 @@ export class HostDecoder {
     private readonly context: SourceContext,
     private readonly selection: ScanSelection,
     private readonly host: ScannedHost,
+    private readonly selects = selection.selectorOf(host),
   ) {
     this.#scan = selection.scan;
     this.#table = new HostTable({ intervals: this.#scan.content === 'reports', ranks: host.mayConflict });
@@ -112,7 +113,7 @@ export class HostDecoder {
     const known = this.#maps.get(hash);
     if (known !== undefined) return known;
     const map = { sources: [] as number[], positions: [] as number[], targets: [] as Column[] };
-    for (const [key, position] of this.selection.positionsIn(schema, this.selection.selectorOf(this.host))) {
+    for (const [key, position] of this.selection.positionsIn(schema, this.selects)) {
       const column = this.#columns.get(key) ?? new Column();
       this.#columns.set(key, column);
       map.sources.push(columns[position] as number);

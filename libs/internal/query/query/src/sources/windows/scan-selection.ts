@@ -11,6 +11,10 @@ export interface ColumnScan extends ScanRequest, ScanTarget, Pick<Feedback, 'wan
   readonly keys?: KeyRequest;
   /** `reports` adds the series `REPORTS_KEY`. */
   readonly content: 'samples' | 'reports';
+  /**
+   * With the content `reports`, that series comes in a batch of its own, so that the others can be tables.
+   */
+  readonly prefersTables?: boolean;
   /** Applies to the timestamps of reports. */
   readonly unit: TimeUnit;
 }

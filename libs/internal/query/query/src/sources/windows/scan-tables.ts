@@ -22,7 +22,9 @@ import { TableBatch } from './table-batch.ts';
 
 /** A table is dense, so series that exist in only one of a host's schemas waste its cells. */
 const SCHEMAS_MAX = 8;
-/** Each table copies all chunks of its host to the kernel, so a table has room for a dozen series of a day. */
+/**
+ * Each table copies all chunks of its host to the kernel, so a table has room for a dozen series of a day.
+ */
 const TABLE_CELLS = 1024 * 1024;
 
 interface Part {
@@ -41,7 +43,7 @@ type Run = { readonly schema: ScannedSchema } & (Omit<ChunkRun, 'sources'> | Omi
  * @throws {Fault} when the query passes its limit of samples or memory, or is cancelled.
  */
 export async function* scanTables(context: SourceContext, scan: ColumnScan): AsyncGenerator<Batch> {
-  const { wants: _wants, keys: _keys, unit: _unit, partitions, ...request } = scan;
+  const { wants: _wants, keys: _keys, unit: _unit, prefersTables: _tables, partitions, ...request } = scan;
   const selection = new ScanSelection(scan);
   const { schemas } = selection;
   let open = { parts: [] as Part[], bytes: 0 };
@@ -115,10 +117,13 @@ async function* decodeReports(
   const { scan, schemas } = selection;
   const { host } = parts.at(-1) as Part;
   // A host that may have conflicting reports comes with all of its rows, so a table finds each conflict.
-  const runs = scan.content === 'reports' ? undefined : runsOf(parts, schemas, scan);
+  const hasRows = scan.content === 'reports';
+  const runs = hasRows && scan.prefersTables !== true ? undefined : runsOf(parts, schemas, scan);
   if (runs === undefined) return yield* mergeRows(context, selection, parts);
   let isVerified = false;
-  for (const { keys, mapped, isFirst } of splitColumns(host, runs, selection)) {
+  const tables = [...splitColumns(host, runs, selection)];
+  if (hasRows && tables.length === 0) return yield* mergeRows(context, selection, parts);
+  for (const { keys, mapped, isFirst } of tables) {
     const table: ChunkTable = new ChunkTable(
       mapped.map((run) => ({ ...run, isVerified })),
       keys.length,
@@ -131,6 +136,7 @@ async function* decodeReports(
     // A later table fails this test only if the first table has lost a chunk to a corrupt column.
     if (!isAscending && isFirst) yield* mergeRows(context, selection, parts);
     if (!isAscending) return;
+    if (hasRows && isFirst) yield* mergeRows(context, selection, parts, () => false);
     const samples = table.rows * keys.length;
     context.countSamples(samples);
     if (samples > 0) yield new TableBatch(host, scan.unit, keys, selection.parse, table);
@@ -143,8 +149,9 @@ async function* mergeRows(
   context: SourceContext,
   selection: ScanSelection,
   parts: readonly Part[],
+  selects?: (key: string) => boolean,
 ): AsyncGenerator<Batch> {
-  const decoder = new HostDecoder(context, selection, (parts.at(-1) as Part).host);
+  const decoder = new HostDecoder(context, selection, (parts.at(-1) as Part).host, selects);
   for (const { batch, host, byte, cell } of parts) {
     const samples = decoder.add(batch, host, { byte, cell });
     await context.checkpoint(samples + HOST_WORK + host.chunkBytes.length * CHUNK_WORK);

@@ -29,7 +29,7 @@ export class TableBatch implements SampleBatch {
     readonly unit: TimeUnit,
     private readonly keys: readonly string[],
     parse: (key: string) => SeriesKey,
-    samples: ChunkTable,
+    private readonly samples: ChunkTable,
   ) {
     const target = targetLabels(host.hostId, host.labels);
     const parsed = keys.map(parse);
@@ -44,6 +44,14 @@ export class TableBatch implements SampleBatch {
   get series(): readonly KeyedSeries[] {
     this.#series ??= this.#copyColumns().map(withoutAbsent);
     return this.#series;
+  }
+
+  /**
+   * As {@link series}, without a copy: NaN means absent, and the next use of a kernel overwrites the values.
+   */
+  borrowSeries(): Omit<KeyedSeries, 'labels'>[] {
+    const timestamps = this.samples.timestamps();
+    return this.keys.map((key, column) => ({ key, timestamps, values: this.samples.borrowValues(column) }));
   }
 
   /** Returns the batch with a condensed run in place of the samples of each series that allows it. */

@@ -51,7 +51,8 @@ async function* scanSlice(
   const upFilter = request.reportTimes === 'up' ? new SeriesFilter(regexes.plain) : undefined;
   const hasRegexes = regexes.names.length > 0;
   const scan = { ...toScan(request, slice, matchers), wants: feedback.wants };
-  // The merge copies the series that continue in the head. Only the blocks' own source can rule out an overlap.
+  // The merge copies the series that continue in the head. Only the blocks' own source can rule out an
+  // overlap.
   const mayCondense = slice.endMs < request.endMs && slice.skipsBlocks === undefined;
   const condenserOf = mayCondense && request.metrics === undefined ? feedback.condenserOf : undefined;
   for await (const scanned of scanTables(context, scan)) {
