@@ -16,6 +16,7 @@ import { checkIntegers, Fault } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type AppliedEntry, type PartitionState } from '@ringwatch/partition';
 import { Leader } from './leader.ts';
+import { EntryMemory } from './log/entry-memory.ts';
 import { LeaderClock } from './log/leader-clock.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import { SwitchingTargets, type NextStore } from './flush/switching-targets.ts';
@@ -111,20 +112,22 @@ export class PartitionReplica {
    * all entries that the log held at startup.
    */
   start(after?: Promise<void>): void {
+    this.#applied.isStarted = true;
     this.targets.start(after);
   }
 
   /** Starts accepting reports. All entries from before this node's election must have been applied. */
   lead(): void {
     if (this.#leadership.leader !== undefined || this.#leadership.stopFault !== undefined) return;
-    const { clock, state, log, logger, defer, settings, cache } = this.#options;
+    const { clock, state, log, logger, defer, settings } = this.#options;
     const { retainedMs = RETAINED_MS, seriesLimits = () => DEFAULT_LIMITS } = this.#options;
+    const memory = new EntryMemory(true);
     const leader = new Leader({
       logger,
       state,
       log,
       defer,
-      allocate: (bytes) => cache.allocate(bytes),
+      allocate: (bytes) => memory.allocate(bytes),
       settings,
       seriesLimits,
       seriesBudget: this.#options.seriesBudget,
@@ -187,7 +190,8 @@ export class PartitionReplica {
   /** Runs periodic maintenance; call it every second. `shareBytes` is the partition's share of the log. */
   async maintain(shareBytes: number): Promise<void> {
     this.targets.setShare(shareBytes);
-    if (!this.targets.isShared) this.#applied.retained.uncacheFlushed(this.targets.flushed, this.nowMs);
+    // Queries prefer the log to a shared store, also for flushed entries.
+    this.#applied.retained.uncacheFlushed(this.targets.isShared ? 0 : this.targets.flushed, this.nowMs);
     this.#derived.maintain();
     await this.#leadership.leader?.maintain(shareBytes);
   }

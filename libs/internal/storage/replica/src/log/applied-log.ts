@@ -1,14 +1,18 @@
 /** Applies committed entries to the state, and maintains the retained log and its indexes. */
 import type { AppliedEntry } from '@ringwatch/partition';
+import { EntryMemory } from './entry-memory.ts';
 import { LateReports } from './late-reports.ts';
 import { LoggedSpans } from './logged-spans.ts';
 import type { ReplicaOptions } from '../replica-options.ts';
 import { WindowRevisions } from '../read/window-revisions.ts';
 import { RefusedReports } from '../flush/refused-reports.ts';
-import { deletedHosts, RetainedLog, type RetainedEntry } from './retained-log.ts';
+import { deletedHosts, RECENT_MS, RetainedLog, type RetainedEntry } from './retained-log.ts';
 
 export class AppliedLog {
   readonly retained: RetainedLog;
+  /** False while the replica applies the entries that its log held at the start. */
+  isStarted = false;
+  readonly #memory = new EntryMemory(false);
   readonly late = new LateReports();
   readonly logged: LoggedSpans;
   readonly revisions: WindowRevisions;
@@ -17,7 +21,7 @@ export class AppliedLog {
 
   /** @param onIndexed is called with each entry before the listeners are. */
   constructor(
-    private readonly options: Pick<ReplicaOptions, 'state' | 'log' | 'cache'>,
+    private readonly options: Pick<ReplicaOptions, 'state' | 'log' | 'cache' | 'clock'>,
     private readonly onIndexed: (applied: AppliedEntry) => void,
   ) {
     const { state, log, cache } = options;
@@ -28,9 +32,14 @@ export class AppliedLog {
 
   /** @throws {Fault} if the entry is unreadable. */
   apply(index: number, data: Buffer): AppliedEntry {
-    const { state, log } = this.options;
-    const applied = state.apply(index, data);
-    const entry = this.retained.add(applied, data.length);
+    const { state, log, clock } = this.options;
+    // The next maintenance would evict the old entries of a replay.
+    const isCached = this.isStarted || state.timeMs >= clock.nowMs() - RECENT_MS;
+    // Only this leader's proposals are shared. Other entries arrive in one buffer with those of other
+    // partitions.
+    const needsCopy = isCached && !(data.buffer instanceof SharedArrayBuffer);
+    const applied = state.apply(index, needsCopy ? this.#memory.copy(data) : data);
+    const entry = this.retained.add(applied, data.length, isCached);
     if (state.seriesDeletions.lastIndex === index)
       this.late.delete(state.seriesDeletions.tombstonesAfter(index - 1));
     this.late.add(entry);

@@ -1,4 +1,5 @@
 /** The cache of recent log entries that all partitions of a process share. */
+import { EntryMemory } from './entry-memory.ts';
 
 /** The cached entries of one partition. */
 export interface Evictable {
@@ -8,12 +9,9 @@ export interface Evictable {
 
 const CACHE_BYTES_MAX = 256 * 1024 * 1024;
 
-/** Consecutive entries share a slab of this size, because each allocation is expensive. */
-const SLAB_BYTES = 256 * 1024;
-
 /** Caches the newest entries of all partitions in apply order, up to a size limit. */
 export class EntryCache {
-  #slab: Buffer = Buffer.alloc(0);
+  readonly #memory = new EntryMemory(true);
   /** The owner of each entry, oldest first. Evicted positions are compacted away periodically. */
   #order: Evictable[] = [];
   #next = 0;
@@ -31,11 +29,7 @@ export class EntryCache {
 
   /** Allocates a buffer for a new entry. It is 8-byte aligned and can be shared with other threads. */
   allocate(bytes: number): Buffer {
-    if (bytes > SLAB_BYTES / 4) return Buffer.from(new SharedArrayBuffer(bytes));
-    if (bytes > this.#slab.length) this.#slab = Buffer.from(new SharedArrayBuffer(SLAB_BYTES));
-    const memory = this.#slab.subarray(0, bytes);
-    this.#slab = this.#slab.subarray(Math.ceil(bytes / 8) * 8);
-    return memory;
+    return this.#memory.allocate(bytes);
   }
 
   /** Accounts for a new entry of `owner`, and evicts old ones. The newest entry is never evicted. */

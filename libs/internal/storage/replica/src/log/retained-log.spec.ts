@@ -1,10 +1,12 @@
+import { FakeClock } from '@ringwatch/kernel/fake';
 import { encodeBlock } from '@ringwatch/metrics';
 import { controlEntry, PartitionState, reportsEntry, ReportStatus } from '@ringwatch/partition';
 import { expect, test } from 'vitest';
+import { AppliedLog } from './applied-log.ts';
 import { EntryCache } from './entry-cache.ts';
 import { loadReport } from '../fake.ts';
 import { MemoryLog } from './memory-log.ts';
-import { RetainedLog } from './retained-log.ts';
+import { blockIn, RetainedLog } from './retained-log.ts';
 
 /** A log with the same report in four entries. By default, all but the newest are read back. */
 async function retainedOf(cacheBytes = 1) {
@@ -49,4 +51,21 @@ test.each([
   expect(retained.isCached(index)).toBe(isCached);
   retained.uncacheFlushed(0, 13 * minuteMs);
   expect(retained.isCached(index)).toBe(false);
+});
+
+test('a replay caches only its recent entries, and each in memory of its own partition', async () => {
+  const state = new PartitionState({ newHostsPerHourMax: 1, newSchemasPerHostHourMax: 1 });
+  const clock = new FakeClock();
+  const log = new MemoryLog();
+  const applied = new AppliedLog({ state, log, cache: new EntryCache(), clock }, () => undefined);
+  log.replica = applied;
+  const agesMs = [600_000, 300_000, 2_000, 1_000, 0];
+  const entries = agesMs.map((ageMs, i) =>
+    reportsEntry(encodeBlock([loadReport('a', i + 1)]), clock.nowMs() - ageMs),
+  );
+  for (const entry of entries) await log.propose(entry);
+  expect([1, 2, 3, 4, 5].filter((index) => applied.retained.isCached(index))).toEqual([4, 5]);
+  expect((await applied.retained.read(1)).map(({ index }) => index)).toEqual([1, 2, 3, 4, 5]);
+  const [newest] = await applied.retained.read(5);
+  expect(blockIn(newest!.entry)!.bytes.buffer).not.toBe(entries[4]!.buffer);
 });

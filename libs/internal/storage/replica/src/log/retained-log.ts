@@ -34,7 +34,7 @@ const READ_BYTES = 128 * 1024;
 const READ_BACK_BYTES = 1024 * 1024;
 
 /** A subscriber usually resumes within this time. */
-const RECENT_MS = 60_000;
+export const RECENT_MS = 60_000;
 /** After a query of older entries, the unflushed entries stay cached for this long. */
 const QUERIED_MS = 10 * 60_000;
 
@@ -78,14 +78,19 @@ export class RetainedLog {
   }
 
   /** Adds the entry that was just applied. */
-  add(applied: AppliedEntry, bytes: number): RetainedEntry {
+  add(applied: AppliedEntry, bytes: number, isCached = true): RetainedEntry {
     const entry = { ...applied, schemas: this.#schemasOf(applied) };
     this.ledger.append(applied.index, this.state.timeMs, bytes);
     if ('block' in applied.entry) this.#newestReports = applied.index;
     this.samples.add(applied);
     if (applied.statuses.some((status) => status !== 0)) this.#statuses.set(applied.index, applied.statuses);
-    this.#cached.set(applied.index, { entry, bytes });
-    this.cache.add(this, bytes);
+    if (isCached) {
+      this.#cached.set(applied.index, { entry, bytes });
+      this.cache.add(this, bytes);
+    } else {
+      this.#uncacheBefore(Infinity);
+      this.#cachedFrom = applied.index + 1;
+    }
     if (applied.entry.kind === 'trim') this.#dropTrimmed();
     return entry;
   }
