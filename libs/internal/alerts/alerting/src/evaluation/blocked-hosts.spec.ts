@@ -72,7 +72,7 @@ async function returnFleet(bench: Bench) {
 test('a fleet that returns after a restart does not page, and its dead host then does', async () => {
   const bench = new Bench([HOST_OFFLINE]);
   expect(await returnFleet(bench)).toEqual([]);
-  expect(await bench.after(105_000)).toEqual(['dead firing']);
+  expect(await bench.after(45_000)).toEqual(['dead firing']);
 });
 
 test('returning hosts delay no page long after the restart', async () => {

@@ -1,7 +1,7 @@
 /**
  * Keeps `HostOffline` from blaming a host whose data ringwatch does not accept. Such a host gets no new
  * alert, and its pending alert is removed. After the outage it therefore has the rule's whole `for` to
- * deliver its buffer. A firing alert continues.
+ * deliver its buffer. A firing alert continues. While many hosts return, no further alert begins to fire.
  */
 import type { Clock } from '@ringwatch/kernel';
 import { mayBeReportJob } from '@ringwatch/samples/internal';
@@ -13,7 +13,7 @@ export type FindBlockedHosts = () => ((hostId: string) => boolean) | undefined;
 /** The time that a fleet may take to return after an outage or a restart. */
 const RECOVERY_MS = 5 * 60_000;
 /** A fleet is still returning for this long after this many hosts have returned between two evaluations. */
-const RETURNING = { ms: 60_000, hosts: 10 };
+const RETURNING = { ms: 35_000, hosts: 10 };
 
 /** Follows the evaluations of `HostOffline` in one leader's term. */
 export class BlockedHosts {
@@ -39,9 +39,9 @@ export class BlockedHosts {
     const returned = this.#countReturned(after);
     if (returned >= RETURNING.hosts)
       this.#returnsUntilMs = Math.min(nowMs + RETURNING.ms, this.#recoversUntilMs);
+    const unblocked = isBlocked === undefined ? after : omitBlockedHosts(before, after, isBlocked, timeMs);
     // The other hosts wait for their handshakes, or behind the buffers of these hosts.
-    if (nowMs < this.#returnsUntilMs) return omitBlockedHosts(before, after, () => true, timeMs);
-    return isBlocked === undefined ? after : omitBlockedHosts(before, after, isBlocked, timeMs);
+    return nowMs < this.#returnsUntilMs ? deferFiring(before, unblocked) : unblocked;
   }
 
   /** An election during one evaluation must not restart the `for` of a host that is really offline. */
@@ -63,6 +63,18 @@ export class BlockedHosts {
   }
 }
 
+/** A deferred alert keeps its age, so a dead host pages as soon as the fleet has returned. */
+function deferFiring(before: Alerts, after: Alerts): Alerts {
+  const kept = new Map(after);
+  for (const [id, alert] of after) {
+    const known = before.get(id);
+    if (!isFiring(alert) || isFiring(known)) continue;
+    if (known === undefined) kept.delete(id);
+    else kept.set(id, known);
+  }
+  return kept;
+}
+
 function omitBlockedHosts(
   before: Alerts,
   after: Alerts,
@@ -76,10 +88,14 @@ function omitBlockedHosts(
     const isScraped = !mayBeReportJob(labels['job']);
     if (!isScraped && !isBlocked(labels['instance'] ?? '')) continue;
     const known = before.get(id);
-    if (known !== undefined && stateOf(known) === 'firing') continue;
+    if (isFiring(known)) continue;
     kept.delete(id);
     if (known !== undefined) withdrawn.set(id, known);
   }
   // A withdrawn alert may carry a resolution that is still to be sent.
   return new Map([...kept, ...retireAlerts(withdrawn, timeMs)]);
+}
+
+function isFiring(alert: Alert | undefined): boolean {
+  return alert !== undefined && stateOf(alert) === 'firing';
 }
