@@ -477,6 +477,16 @@ groups:
           summary: The link between the brokers {{ $labels.broker }} and {{ $labels.peer }} is broken
           description: Both brokers run, but cannot reach each other, so another failure may cost the quorum. Check the
             firewalls, routes and MTUs between their gRPC and Raft ports.
+      - alert: RingwatchBrokerSlow
+        expr: max by (job, broker, resource) (last_over_time(ringwatch_broker_slow[1m])) > 0
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Broker {{ $labels.broker }} is far slower than its peers: {{ $labels.resource }}'
+          description: The other brokers have taken over its work, so another failure may stop the service. For
+            `main-thread`, check its swapping, its CPU limit and its memory. For `disk`, check the latency of
+            the disk that has its data directory.
       - alert: RingwatchNoLeader
         expr: max by (job, partition) (last_over_time(ringwatch_partition_leaderless[1m])) > 0
         for: 1m

@@ -295,6 +295,9 @@ export const clusterAnswer = z
         isLinkBroken: z.boolean().optional().meta({
           description: 'True if the broker runs, but its link to the responding broker is broken',
         }),
+        slowResource: z.string().optional().meta({
+          description: 'main-thread or disk, while the broker runs but is far slower than its peers',
+        }),
         zone: z.string(),
         weight: z.number().min(0),
         inMaintenance: z.boolean().meta({ description: 'True if the broker should lead no partition' }),

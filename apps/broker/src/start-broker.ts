@@ -142,7 +142,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     readPath,
     membership,
     watchFormation(service, opening, opened),
-    opened.links,
+    opened,
     backupAges,
   );
   const availability = new WriteAvailability({ ...opened, others, leaderOf: (at) => view.leaderOf(at) });
@@ -181,6 +181,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     ...shared,
     ...identity,
     availability,
+    progress: opened.progress,
     channels,
     guardedClock: clockGuard.clock,
     reader,
@@ -227,6 +228,8 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   membership.advertise(running);
   others.announceStart();
   lifecycle.on('stop-accepting', 'heartbeats', () => others.announceStop());
+  // A single broker without rules may never run PromQL.
+  readPath.warmUp.start(config.evaluateRules || control.state.members.size > 1);
   startEvaluation(running.app.get(FairIngest));
   reportSelf(service, running.app.get(SystemIngest), certificates);
   exitOnRemoval(service, others.forgotten);

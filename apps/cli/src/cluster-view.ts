@@ -184,6 +184,18 @@ export function describeFormation(cluster: Cluster): string | undefined {
   return `the cluster is forming: ${cause}; retry in a few seconds`;
 }
 
+function describeSlow(
+  { id, addresses, slowResource }: ClusterMember,
+  members: readonly ClusterMember[],
+): string | undefined {
+  if (slowResource === undefined) return undefined;
+  const cause =
+    slowResource === 'disk'
+      ? 'its disk stalls; check the latency of its data directory'
+      : 'its main thread stalls; check its swapping, its CPU limit and its memory';
+  return `${nameOf(members, id)} (${addresses['http']}) is far slower than its peers: ${cause}`;
+}
+
 function listOutages(
   { members, partitions, movesPaused, voters, load }: Cluster,
   stopped: readonly ClusterMember[],
@@ -209,9 +221,10 @@ function listOutages(
   ]);
   const missed = silent.filter((member) => {
     const isExpected = member.state === 'down' && (stopped.length > 0 || isReplaced(member, members));
-    return voting.has(member.id) || !isExpected;
+    return member.slowResource === undefined && (voting.has(member.id) || !isExpected);
   });
   return [
+    ...members.flatMap((member) => describeSlow(member, members) ?? []),
     ...missed.map(({ addresses, id, silentMs, problem }) => {
       const cause = problem === undefined ? '' : `: ${problem}`;
       const seconds = Math.round(silentMs / 1_000);

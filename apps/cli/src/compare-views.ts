@@ -23,7 +23,8 @@ export function compareViews(
   );
   const isCut = (from: ClusterMember, to: ClusterMember): boolean => {
     const { isLinkBroken = false, silentMs = 0 } = findIn(views.get(from.id), to.id) ?? {};
-    return isLinkBroken || (silentMs > SILENT_MS && views.has(to.id));
+    const isSlow = [from, to].some(({ slowResource }) => slowResource !== undefined);
+    return !isSlow && (isLinkBroken || (silentMs > SILENT_MS && views.has(to.id)));
   };
   const { members } = first;
   const describe = ({ id, addresses }: ClusterMember): string =>

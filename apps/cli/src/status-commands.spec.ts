@@ -55,6 +55,14 @@ test('health names a broken link between two other brokers', async () => {
   expect(lines).toEqual(['the link between bbbbbbbb and cccccccc is broken']);
 });
 
+test.each([
+  ['disk', 0, 'its disk stalls'],
+  ['main-thread', 9_000, 'its main thread stalls'],
+])('health names a broker with a slow %s once, and no broken link', async (slowResource, silentMs, cause) => {
+  const lines = await checkHealth((pair) => (/^[01]2$/.test(pair) ? { slowResource, silentMs } : undefined));
+  expect(lines).toEqual([`cccccccc is far slower than its peers: ${cause}`]);
+});
+
 test('health on an isolated broker blames that broker, and suggests no recovery', async () => {
   const lines = await checkHealth((pair) => (/^(0[12]|[12]0)$/.test(pair) ? { silentMs: 9_000 } : undefined));
   expect(lines).toEqual([

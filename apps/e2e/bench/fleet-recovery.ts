@@ -2,13 +2,14 @@
  * Three brokers under a fleet: their memory, the cost of a restart, and the service beside a slow broker.
  * docs/benchmarks.md has the method.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
-import { clusterAt, memberAt } from '../src/cluster/cluster-state.ts';
+import { listRules } from '../src/alerts/alert-history.ts';
+import { clusterAt, memberAt, settled } from '../src/cluster/cluster-state.ts';
 import { addTimedRule, observeService, type FleetService } from '../src/fleet/fleet-service.ts';
 import { RunningFleet } from '../src/fleet/running-fleet.ts';
 import { SLOW_FAULTS } from '../src/fleet/slow-faults.ts';
@@ -23,11 +24,11 @@ const { values: options, positionals } = parseArgs({
     checkout: { type: 'string', default: ROOT },
     hosts: { type: 'string', default: '200' },
     minutes: { type: 'string', default: '120' },
+    'steady-seconds': { type: 'string', default: '20' },
     'fault-seconds': { type: 'string', default: '45' },
     'serve-seconds': { type: 'string', default: '0' },
   },
 });
-const STEADY_MS = 20_000;
 /** Longer than the recovery of a slow broker, and the hold-down of leaders. */
 const RETURN_MS = 180_000;
 /** A head is loaded when it has not grown by this part for some seconds. New reports add less. */
@@ -104,7 +105,14 @@ try {
   const { brokers } = fleet.cluster;
   await addTimedRule(fleet);
   await observeService(fleet, async () => void (await Promise.all(brokers.map(findWarmCpu))));
-  const before = await observeService(fleet, () => delay(STEADY_MS));
+  await settled(brokers[0] as ChildApp, brokers.length);
+  // The hosts were offline during the backfill.
+  await until('the end of all alerts', async () =>
+    (await listRules(fleet.prometheusUrl)).every(({ alerts }) =>
+      alerts.every(({ state }) => state !== 'firing'),
+    ),
+  );
+  const before = await observeService(fleet, () => delay(1_000 * Number(options['steady-seconds'])));
   printService('steady', before);
   const mibs = brokers.map(({ pid }) => Math.round(anonymousMibOf(pid)));
   print('anonymous memory of a broker', mibs.reduce((sum, mib) => sum + mib) / mibs.length, 'MiB', { mibs });
@@ -115,6 +123,10 @@ try {
   );
   await delay(1_000 * Number(options['serve-seconds']));
   await fleet.stopAndCheck();
+} catch (error) {
+  for (const name of readdirSync(folder).filter((one) => one.endsWith('.log')))
+    console.error(readFileSync(join(folder, name), 'utf8').split('\n').slice(-20).join('\n'));
+  throw error;
 } finally {
   await stopAll();
   rmSync(folder, { recursive: true, force: true });

@@ -19,6 +19,8 @@ import { ProbedConnection } from './probed-connection.ts';
 export interface Rpc<R> {
   readonly method: MonitorMethod;
   readonly request: object;
+  /** True if the request has the field `mayDecline`. */
+  readonly isDeclinable?: boolean;
   /** Builds the result from the messages of a complete call. */
   readonly result: (messages: readonly unknown[]) => R | Fault;
   /** Whether a result may come from a broker that is cut off from its cluster. */
@@ -36,13 +38,18 @@ export interface AttemptLimits {
 
 /** The fault reason for a call that was abandoned because the broker had stopped responding. */
 export const BROKER_SILENT = 'broker_silent';
+/** The fault reason of a broker that leaves a query to others, because it is cold or slow. */
+const DECLINED = 'declined';
 const TICKS_PER_SILENCE = 6;
 /** A broker that could not serve a call is the last choice for this long. */
 const AVOID_MS = 10_000;
 
 export class BrokerLink {
+  /** The attempts in flight. */
+  calls = 0;
   #connection: ProbedConnection;
   #avoidedUntilMs = -Infinity;
+  #declinesUntilMs = -Infinity;
 
   constructor(
     readonly address: string,
@@ -57,6 +64,10 @@ export class BrokerLink {
     return this.clock.monotonicMs() < this.#avoidedUntilMs;
   }
 
+  get isDeclining(): boolean {
+    return this.clock.monotonicMs() < this.#declinesUntilMs;
+  }
+
   avoid(): void {
     this.#avoidedUntilMs = this.clock.monotonicMs() + AVOID_MS;
   }
@@ -68,7 +79,11 @@ export class BrokerLink {
 
   /** Makes one call, and records its outcome in the breaker. Never rejects. */
   async attempt<R>(rpc: Rpc<R>, limits: AttemptLimits): Promise<R | Fault> {
+    this.calls++;
     const { outcome, silentMs } = await this.#connection.keepOpenDuring(this.#call(rpc, limits));
+    this.calls--;
+    if (isDeclined(outcome))
+      this.#declinesUntilMs = this.clock.monotonicMs() + Math.min(AVOID_MS, outcome.retryAfterMs ?? AVOID_MS);
     if (limits.signal?.aborted === true) this.breaker.release();
     else if (outcome instanceof Fault && isBrokerFailure(outcome, silentMs >= limits.silenceMs))
       this.breaker.fail();
@@ -150,13 +165,17 @@ export class BrokerLink {
   }
 }
 
+export function isDeclined(outcome: unknown): outcome is Fault {
+  return outcome instanceof Fault && outcome.reason === DECLINED;
+}
+
 export function cancelledFault(signal: AbortSignal | undefined): Fault {
   return new Fault('cancelled', 'the caller cancelled the query', { cause: signal?.reason });
 }
 
 /** False for an invalid query, a slow query on a broker that responds, and the outage of one partition. */
 function isBrokerFailure({ code, reason }: Fault, wasSilent: boolean): boolean {
-  if (reason === 'partition_unreachable') return false;
+  if (reason === 'partition_unreachable' || reason === DECLINED) return false;
   if (code === 'deadline_exceeded') return wasSilent;
   return code === 'unavailable' || code === 'internal' || code === 'unknown';
 }

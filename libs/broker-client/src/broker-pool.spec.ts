@@ -24,6 +24,8 @@ class SimulatedBroker implements MonitorConnection {
   probes = 0;
   durationMs = 10;
   isFrozen = false;
+  isCold = false;
+  declined = 0;
   pausedUntilMs = 0;
   error: Error | undefined;
   completeness = COMPLETE;
@@ -32,12 +34,14 @@ class SimulatedBroker implements MonitorConnection {
 
   call(
     method: MonitorMethod,
-    _request: object,
+    request: { mayDecline?: boolean },
     { deadline }: CallOptions,
     observer: CallObserver,
   ): () => void {
     const isProbe = method === 'getCluster';
-    this[isProbe ? 'probes' : 'queries']++;
+    const declines = this.isCold && request.mayDecline === true;
+    if (declines) this.declined++;
+    else this[isProbe ? 'probes' : 'queries']++;
     const end = (): void => {
       for (const stop of timers) stop();
       this.running.delete(observer);
@@ -48,6 +52,7 @@ class SimulatedBroker implements MonitorConnection {
     };
     const respond = (): void => {
       if (this.isFrozen) return;
+      if (declines) return fail(grpcError(status.UNAVAILABLE, 'declined'));
       if (this.error !== undefined) return fail(this.error);
       end();
       const { completeness } = this;
@@ -63,7 +68,7 @@ class SimulatedBroker implements MonitorConnection {
       this.clock.after(Number(deadline) - this.clock.nowMs(), () =>
         fail(grpcError(status.DEADLINE_EXCEEDED)),
       ),
-      this.clock.after(pauseMs + (isProbe ? 1 : this.durationMs), respond),
+      this.clock.after(pauseMs + (isProbe || declines ? 1 : this.durationMs), respond),
     ];
     if (!isProbe) this.running.add(observer);
     return end;
@@ -328,4 +333,45 @@ test('a pause of a broker does not repeat a test of receivers', async () => {
   first.pausedUntilMs = clock.monotonicMs() + 3_000;
   await run(alerts.testReceivers('', new AbortController().signal));
   expect(counts()).toEqual([1, 0]);
+});
+
+describe('a cold broker', () => {
+  const ask = (queries: BrokerQueries) => queries.query({ expression: 'up' });
+
+  test('declines once, keeps its breaker closed, and serves again when it is warm', async () => {
+    const { queries, run, counts, first, clock } = clusterOf(3);
+    first.isCold = true;
+    for (let i = 0; i < 9; i++) expect((await run(ask(queries))).outcome).not.toBeInstanceOf(Fault);
+    expect([first.declined, first.queries]).toEqual([1, 0]);
+    expect(Object.values(queries.states)).toEqual(['closed', 'closed', 'closed']);
+    first.isCold = false;
+    await clock.advance(10_000);
+    for (let i = 0; i < 3; i++) await run(ask(queries));
+    expect(counts()[0]).toBe(1);
+  });
+
+  test.each([1, 3])('serves if all %i brokers are cold', async (count) => {
+    const { queries, run, counts } = clusterOf(count, { isCold: true });
+    expect((await run(ask(queries))).outcome).toMatchObject({ completeness: COMPLETE });
+    expect(counts().reduce((a, b) => a + b)).toBe(1);
+  });
+
+  test('serves if the other brokers fail', async () => {
+    const { queries, run, first } = clusterOf(3, {
+      error: grpcError(status.UNAVAILABLE, 'too_many_queries'),
+    });
+    Object.assign(first, { isCold: true, error: undefined });
+    expect((await run(ask(queries))).outcome).toMatchObject({ completeness: COMPLETE });
+    expect([first.declined, first.queries]).toEqual([1, 1]);
+  });
+
+  test('serves while the other brokers are overloaded', async () => {
+    const { queries, run, first } = clusterOf(3, { durationMs: 5_000 });
+    first.isCold = true;
+    await run(ask(queries));
+    await run(Promise.all(Array.from({ length: 32 }, () => ask(queries))));
+    expect(first.queries).toBe(0);
+    await run(Promise.all(Array.from({ length: 62 }, () => ask(queries))));
+    expect(first.queries).toBeGreaterThan(5);
+  });
 });

@@ -16,13 +16,22 @@
  *    the budget and the latency. A broker prefers its own replica, so the call reaches every replica.
  * 8. A broker that is cut off from its peers or its store responds, so its breaker stays closed. It becomes
  *    the last choice for a while instead, or its partial responses would exhaust the retry budget.
+ * 9. A cold or slow broker may decline a query while another broker has spare capacity. That is no attempt,
+ *    and the broker must serve the query if the others fail.
  */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Completeness, Missing } from '@ringwatch/contracts';
 import { checkInteger, Fault, type Clock, type Random } from '@ringwatch/kernel';
 import { causeOfGap } from '@ringwatch/metrics/internal';
 import { Breaker, type BreakerState } from './breaker.ts';
-import { BROKER_SILENT, BrokerLink, cancelledFault, type AttemptLimits, type Rpc } from './broker-link.ts';
+import {
+  BROKER_SILENT,
+  BrokerLink,
+  cancelledFault,
+  isDeclined,
+  type AttemptLimits,
+  type Rpc,
+} from './broker-link.ts';
 import { brokersIn, type BrokerList } from './channel.ts';
 import { isTransportError, NO_CONNECTION } from './grpc-fault.ts';
 import type { Connect } from './monitor-connection.ts';
@@ -56,6 +65,8 @@ const FAST_RESPONSE_MS = 1_000;
 const READ_INDEX_WAIT_MS = 600;
 /** Such a response is retried if it took less than this share of the deadline. */
 const BEHIND_RETRY_SHARE = 2 / 3;
+/** A broker with this many calls of the pool in flight has no spare capacity. */
+const OVERLOADED_CALLS = 16;
 const CUT_OFF_CAUSES: ReadonlySet<string | undefined> = new Set(['behind', 'unavailable', 'unreachable']);
 
 export class BrokerPool {
@@ -79,6 +90,7 @@ export class BrokerPool {
     const { clock, triesAllBrokers = false } = this.#options;
     const endMs = clock.monotonicMs() + checkInteger('deadlineMs', deadlineMs);
     const tried = new Set<BrokerLink>();
+    const declined = new Set<BrokerLink>();
     this.#refresh();
     this.#budget.request();
     const attemptsMax = triesAllBrokers ? Math.max(ATTEMPTS_MAX, this.#links.length) : ATTEMPTS_MAX;
@@ -93,7 +105,13 @@ export class BrokerPool {
       const isLast = attempts + 1 === attemptsMax;
       const hasFallback = (): boolean => !isLast && !hasSideEffects && this.#hasHealthyUntried(tried);
       const limits = attemptLimits({ deadlineMs, signal }, endMs - startMs, hasFallback);
-      const outcome = await link.attempt(rpc, limits);
+      const mayDecline = rpc.isDeclinable === true && !declined.has(link) && this.#hasSpare(tried);
+      const outcome = await link.attempt(mayDecline ? declinable(rpc) : rpc, limits);
+      if (mayDecline && isDeclined(outcome)) {
+        declined.add(link);
+        if (isFirst) tried.delete(link);
+        continue;
+      }
       this.#learnFrom(link, rpc, outcome);
       const isSkipped = isFirst && outcome instanceof Fault && didNotRun(outcome);
       // Only the intact replica may exceed a limit. The caller must then narrow the query.
@@ -157,6 +175,12 @@ export class BrokerPool {
     return this.#links.some((link) => !tried.has(link) && link.breaker.state === 'closed');
   }
 
+  #hasSpare(tried: ReadonlySet<BrokerLink>): boolean {
+    const isSpare = ({ breaker, isAvoided, isDeclining, calls }: BrokerLink): boolean =>
+      breaker.state === 'closed' && !isAvoided && !isDeclining && calls < OVERLOADED_CALLS;
+    return this.#links.some((link) => !tried.has(link) && isSpare(link));
+  }
+
   #hasUntried(tried: ReadonlySet<BrokerLink>): boolean {
     return this.#links.some(
       (link) => !tried.has(link) && (link.breaker.state === 'closed' || link.breaker.admitLast()),
@@ -184,7 +208,9 @@ export class BrokerPool {
   /** The next broker that its breaker admits. Brokers that this call has not tried come first. */
   #pick(tried: ReadonlySet<BrokerLink>): BrokerLink | undefined {
     const turn = this.#nextIndex++;
-    const avoided = this.#links.filter(({ isAvoided }) => isAvoided);
+    const avoided = this.#links.filter(
+      (link) => link.isAvoided || (link.isDeclining && this.#hasSpare(tried)),
+    );
     const preferred = this.#links.filter((link) => !avoided.includes(link));
     const ordered = [...rotate(preferred, turn), ...rotate(avoided, turn)];
     const untried = ordered.filter((link) => !tried.has(link));
@@ -199,6 +225,10 @@ export class BrokerPool {
     const retryAfterMs = Math.min(...this.#links.map(({ breaker }) => breaker.waitMs));
     return new Fault('unavailable', 'no healthy broker', { reason: 'no_healthy_broker', retryAfterMs });
   }
+}
+
+function declinable<R>(rpc: Rpc<R>): Rpc<R> {
+  return { ...rpc, request: { ...rpc.request, mayDecline: true } };
 }
 
 function rotate(links: readonly BrokerLink[], turn: number): BrokerLink[] {

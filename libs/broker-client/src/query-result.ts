@@ -24,6 +24,7 @@ export function queryRpc(request: Partial<QueryRequest>): Rpc<QueryResult> {
   return {
     method: 'query',
     request: { ...DEFAULTS, ...request },
+    isDeclinable: true,
     result: (messages) => {
       const events = messages as readonly QueryEvent[];
       const end = events.at(-1)?.end;

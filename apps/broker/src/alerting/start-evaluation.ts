@@ -19,7 +19,7 @@ import {
   type EvaluatorOptions,
   type RuleQuery,
 } from '@ringwatch/alerting/internal';
-import type { ControlGroup, PeerChannels, WriteAvailability } from '@ringwatch/cluster-node';
+import type { ControlGroup, PeerChannels, ProgressMonitor, WriteAvailability } from '@ringwatch/cluster-node';
 import type { ConfigReader } from '@ringwatch/config-store';
 import type { FairIngest } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
@@ -40,6 +40,7 @@ export interface EvaluationParts {
   readonly channels: PeerChannels;
   readonly control: ControlGroup;
   readonly availability: WriteAvailability;
+  readonly progress: ProgressMonitor;
   readonly guardedClock: Clock;
   readonly reader: ConfigReader;
   readonly readPath: ReadPath;
@@ -99,10 +100,7 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   });
   const start = (writePath: FairIngest): void => {
     ingest = writePath;
-    if (!config.evaluateRules) return;
-    // A single broker is about to lead, and its head should miss no write.
-    if (control.state.members.size === 1) readPath.thread.prepare();
-    void evaluator.run();
+    if (config.evaluateRules) void evaluator.run();
   };
   return {
     alerting: {
@@ -138,7 +136,7 @@ interface RuleQueries extends Pick<EvaluatorOptions, 'query' | 'peers' | 'prepar
   readonly peerQueries: PeerQueries;
 }
 
-function openQueries({ process, self, control, channels, readPath }: EvaluationParts): RuleQueries {
+function openQueries({ process, self, control, channels, readPath, progress }: EvaluationParts): RuleQueries {
   const { thread, clock } = readPath;
   const external = externalOf(process.config);
   const withSettings = (request: RuleQuery): RuleQuery => {
@@ -152,6 +150,7 @@ function openQueries({ process, self, control, channels, readPath }: EvaluationP
     channels,
     withSettings,
     run,
+    servesQuickly: (node) => progress.servesQuickly(node),
     clock,
   });
   return {

@@ -1,5 +1,5 @@
 import type { ControlGroup, OtherBrokers, Peers } from '@ringwatch/cluster-node';
-import { isReplaced } from '@ringwatch/cluster/internal';
+import { isReplaced, SLOW_RESOURCES } from '@ringwatch/cluster/internal';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { publishConnection } from '@ringwatch/service/internal';
@@ -52,6 +52,7 @@ export function publishCluster(
   );
   publishSubjects(metrics, view, downOf);
   publishLinks(metrics, view);
+  publishSlowBrokers(metrics, view);
   publishConnection(metrics, 'peer', () => ({
     isUp: Object.values(others.silentMs).every((silentMs) => silentMs < offlineMs),
     errors: peers.endedStreams,
@@ -111,6 +112,18 @@ function publishLinks(metrics: Metrics, view: ClusterView): void {
       const labels = ownName < name ? { broker: ownName, peer: name } : { broker: name, peer: ownName };
       return [labels, Number(isLinkBroken)];
     });
+  });
+}
+
+function publishSlowBrokers(metrics: Metrics, view: ClusterView): void {
+  const help = 'Whether the broker runs, but the resource makes it far slower than its peers';
+  metrics.gauges('ringwatch_broker_slow', help, ['broker', 'resource'], () => {
+    const { members } = view.read();
+    return (members.length > 1 ? members : []).flatMap(({ id, name = id, slowResource }) =>
+      SLOW_RESOURCES.map(
+        (resource) => [{ broker: name, resource }, Number(resource === slowResource)] as const,
+      ),
+    );
   });
 }
 

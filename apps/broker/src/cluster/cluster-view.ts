@@ -3,7 +3,7 @@ import {
   ROLLBACK_PROBLEM,
   type BackupAges,
   type ControlGroup,
-  type LinkMonitor,
+  type OpenedPartitions,
   type Membership,
 } from '@ringwatch/cluster-node';
 import { memberNameOf } from '@ringwatch/cluster/internal';
@@ -28,7 +28,7 @@ export class ClusterView {
     private readonly reads: Pick<ReadPath, 'partitionCount' | 'reader' | 'served' | 'statuses'>,
     private readonly membership: Pick<Membership, 'others' | 'foundBy'>,
     private readonly formation: Formation,
-    private readonly links: Pick<LinkMonitor, 'cutPeers'>,
+    private readonly monitors: Pick<OpenedPartitions, 'links' | 'progress'>,
     private readonly backups: BackupAges,
   ) {}
 
@@ -76,7 +76,8 @@ export class ClusterView {
     const { clusterId, clusterVersion, members, map, placements, arePaused, settings } = this.control.state;
     const { others, foundBy } = this.membership;
     const { silentMs, lacksUntil } = others;
-    const { cutPeers } = this.links;
+    const { links, progress } = this.monitors;
+    const { cutPeers } = links;
     const idOf = (node: NodeId): string | undefined =>
       Array.from(members.values()).find(({ nodeId }) => nodeId === node)?.id;
     return {
@@ -98,6 +99,7 @@ export class ClusterView {
         // The control log records this broker's ephemeral ports only some time after they are bound.
         ...(member.id === this.self && { addresses: { ...others.asker.member.addresses } }),
         ...(cutPeers.includes(member.nodeId) && { isLinkBroken: true }),
+        slowResource: progress.slowResourceOf(member.nodeId),
         lacksUntil: lacksUntil[member.id],
         problem: others.isRolledBack(member.id) ? ROLLBACK_PROBLEM : undefined,
       })),

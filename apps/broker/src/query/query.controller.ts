@@ -31,12 +31,14 @@ export class QueryController {
     _metadata: Metadata,
     call: ServerWritableStream<QueryRequest, QueryEvent>,
   ): Observable<never> {
+    this.path.warmUp.admit(request);
     const attributed = this.reporters.attribute(request, call);
     return serverStream(call, (signal) => queryEvents(this.path.thread, attributed, this.path.clock, signal));
   }
 
   @MessagePattern(MonitorServiceService.query.path, FRAMED)
   async framedQuery(@Payload() request: QueryRequest, @Ctx() signal: AbortSignal): Promise<QueryEvent[]> {
+    this.path.warmUp.admit(request);
     return resultEvents(await this.path.thread.run('prometheus', request, signal));
   }
 

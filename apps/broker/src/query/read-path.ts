@@ -7,6 +7,7 @@ import {
   type CorruptionLog,
   type HistoryMover,
   type MemoryPlan,
+  type ProgressMonitor,
   type ReadIndex,
   type ReplicaSet,
   type Routing,
@@ -22,6 +23,7 @@ import {
   RoutedReader,
   SlowQueryLog,
   StatusCache,
+  WarmUp,
   workerAt,
   type FinishedQuery,
   type PartitionReader,
@@ -38,9 +40,13 @@ import { queryLimitsOf, type QueryConfig } from './query-config.ts';
 const QUERY_WORKER = new URL('./query-worker.js', import.meta.url);
 
 export interface ReadPathOptions {
-  readonly process: Pick<ServiceProcess<QueryConfig>, 'config' | 'logger' | 'lifecycle' | 'metrics'>;
+  readonly process: Pick<
+    ServiceProcess<QueryConfig>,
+    'config' | 'logger' | 'lifecycle' | 'metrics' | 'readiness'
+  >;
   readonly partitions: ReplicaSet;
   readonly readIndex: ReadIndex;
+  readonly progress: ProgressMonitor;
   readonly routing: Pick<Routing, 'directory' | 'channels'>;
   readonly control: ControlGroup;
   readonly retention: RetentionHistory;
@@ -62,6 +68,7 @@ export class ReadPath {
   readonly feeds: Omit<SubscriptionSource, 'httpPort'>;
   readonly statuses: StatusCache;
   readonly thread: QueryThread;
+  readonly warmUp: WarmUp;
   readonly monitor: Monitor;
   readonly meter: QueryMeter;
   readonly partitionCount: number;
@@ -141,6 +148,7 @@ export class ReadPath {
       remotePartitions: () => (usesLocal && config.queryPushDown ? served.remote : []),
     };
     this.thread = new QueryThread({ ...settings, reader, spawn, clock, logger, onFinished, hasAliases });
+    this.warmUp = openWarmUp(options, this.thread);
     this.monitor = new Monitor({
       reader,
       partitionCount,
@@ -160,6 +168,20 @@ export class ReadPath {
     // A running query fails with `unavailable`, and its caller retries at another broker.
     lifecycle.on('stop-accepting', 'queries', () => this.thread.close());
   }
+}
+
+function openWarmUp({ process, partitions, progress, clock }: ReadPathOptions, thread: QueryThread): WarmUp {
+  const warmUp = new WarmUp({
+    thread,
+    hasCaughtUp: () =>
+      [...partitions.local.values()].every((one) => one.hasCaughtUp || one.failed !== undefined),
+    isSlow: () => progress.isSlow,
+    clock,
+    signal: process.lifecycle.signal,
+  });
+  progress.isCold = () => warmUp.coldness !== undefined;
+  process.readiness.watchWarmth(() => warmUp.coldness);
+  return warmUp;
 }
 
 function observeQueries(

@@ -17,6 +17,8 @@ interface Options {
   readonly main?: string;
   /** If set, brokers discover each other only through Consul. Otherwise each gets the full peer list. */
   readonly consulUrl?: string;
+  /** A wrapper command for brokers without `network`. */
+  readonly under?: readonly string[];
 }
 
 export class BrokerCluster {
@@ -29,6 +31,7 @@ export class BrokerCluster {
   readonly #folder: string;
   readonly #ports: Ports[];
   readonly #network: BrokerNetwork | undefined;
+  readonly #under: readonly string[];
   readonly #consul: readonly string[] | undefined;
 
   private constructor(folder: string, flags: readonly string[], ports: Ports[], options: Options) {
@@ -36,6 +39,7 @@ export class BrokerCluster {
     this.flags = flags;
     this.#ports = ports;
     this.#network = options.network;
+    this.#under = options.under ?? [];
     const { consulUrl } = options;
     const expect = ['--bootstrap-expect', String(ports.length)];
     this.#consul = consulUrl === undefined ? undefined : [...expect, '--consul-url', consulUrl];
@@ -93,7 +97,7 @@ export class BrokerCluster {
     const certified = await certificateFlags('broker', `b${index}`, reached);
     const args = [...listeners.map(String), ...(this.#consul ?? peers), ...folder, ...certified];
     const started = { main: this.main, args, log: join(this.#folder, `${index}.log`) };
-    if (network === undefined) return ChildApp.start(started);
+    if (network === undefined) return ChildApp.start({ ...started, under: this.#under });
     const isGuarded = args.includes('--https');
     if (!isGuarded) args.push('--insecure');
     args.push('--listen', '0.0.0.0', '--advertise', network.addressOf(index));

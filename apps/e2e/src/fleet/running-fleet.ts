@@ -4,8 +4,8 @@ import { stripTypeScriptTypes } from 'node:module';
 import { basename, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ChildApp } from '@ringwatch/testing';
+import { ready } from '../chaos/clusters.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
-import { settled } from '../cluster/cluster-state.ts';
 import { until } from '../until.ts';
 import { countSamples } from './count-samples.ts';
 import { AGENT } from './host-models.ts';
@@ -25,6 +25,10 @@ const DAY_MS = 86_400_000;
 /** The clock begins at 12:02, so that no hour is sealed for 28 minutes. */
 const START_OF_DAY_MS = (12 * 60 + 2) * 60_000;
 const SECONDS_IN_FLIGHT = 8;
+const PRELOADS = [
+  new URL('../upgrade/shifted-clock.ts', import.meta.url),
+  new URL('./hang-preload.ts', import.meta.url),
+];
 
 export class RunningFleet {
   readonly options: FleetOptions;
@@ -46,7 +50,6 @@ export class RunningFleet {
     this.#firstMs = this.#startMs - 60_000 * options.minutes;
   }
 
-  /** Sets the variables of all later child processes. */
   static async start(options: FleetOptions): Promise<RunningFleet> {
     const fleet = new RunningFleet(options);
     await fleet.#startServers();
@@ -83,23 +86,26 @@ export class RunningFleet {
 
   async #startServers(): Promise<void> {
     const { checkout, folder } = this.options;
-    const preloads = ['../upgrade/shifted-clock.ts', './hang-preload.ts'].map((path) =>
-      compile(path, folder),
-    );
-    Object.assign(process.env, {
+    const preloads = PRELOADS.map((url) => compile(url, folder));
+    const variables = {
+      // As in the launcher and the images.
+      MALLOC_ARENA_MAX: '2',
+      MALLOC_MMAP_THRESHOLD_: '262144',
+      MALLOC_TRIM_THRESHOLD_: '4194304',
       NODE_OPTIONS: preloads.map((path) => `--import=${path}`).join(' '),
       FIXTURE_CLOCK_OFFSET_MS: String(this.#offsetMs),
       HANG_FILE: hangFileIn(folder),
-    });
+    };
+    const under = ['env', ...Object.entries(variables).map((pair) => pair.join('='))];
     const mainOf = (app: string): string => join(checkout, 'apps', app, 'bundle/main.js');
     const start = (app: string, flags: readonly string[]): Promise<ChildApp> => {
       const args = ['--http-port=0', `--data-dir=${join(folder, app)}`, ...flags];
-      return ChildApp.start({ main: mainOf(app), args, log: join(folder, `${app}.log`) });
+      return ChildApp.start({ main: mainOf(app), args, under, log: join(folder, `${app}.log`) });
     };
     this.configSync = await start('config-sync', ['--grpc-port=0']);
     const consul = `--consul-url=${this.configSync.http}`;
-    this.cluster = await BrokerCluster.start(BROKERS, folder, [consul], { main: mainOf('broker') });
-    await settled(this.cluster.brokers[0] as ChildApp, BROKERS);
+    this.cluster = await BrokerCluster.start(BROKERS, folder, [consul], { main: mainOf('broker'), under });
+    await Promise.all(this.cluster.brokers.map(ready));
     const brokers = this.#addresses.map((address) => `--brokers=${address}`);
     this.gateway = await start('visualization-gateway', brokers);
   }
@@ -151,8 +157,8 @@ export class RunningFleet {
 }
 
 /** A preload in TypeScript would add the memory of the type stripper to every thread. */
-function compile(source: string, folder: string): string {
-  const path = join(folder, `${basename(source, '.ts')}.mjs`);
-  writeFileSync(path, stripTypeScriptTypes(readFileSync(new URL(source, import.meta.url), 'utf8')));
+function compile(source: URL, folder: string): string {
+  const path = join(folder, `${basename(source.pathname, '.ts')}.mjs`);
+  writeFileSync(path, stripTypeScriptTypes(readFileSync(source, 'utf8')));
   return path;
 }

@@ -221,6 +221,8 @@ export interface BrokerResponses {
       readonly silentMs: number;
       /** True if the broker runs, but its link to the responding broker is broken */
       readonly isLinkBroken?: boolean;
+      /** main-thread or disk, while the broker runs but is far slower than its peers */
+      readonly slowResource?: string;
       readonly zone: string;
       readonly weight: number;
       /** True if the broker should lead no partition */

@@ -146,6 +146,11 @@ export class RaftThread {
     return this.#address;
   }
 
+  /** @internal The time since the worker's last pulse. It is negative while the worker rests. */
+  get silentMs(): number {
+    return machineMs() - this.#lastPulseMs;
+  }
+
   /** Sets the addresses of the other nodes. */
   async setPeers(addresses: ReadonlyMap<NodeId, string>): Promise<void> {
     await this.#command({ kind: 'peers', addresses: [...addresses] });
@@ -160,7 +165,7 @@ export class RaftThread {
       propose: (data, relieves) => this.#propose(group, data, relieves),
       read: () => this.#read(group),
       command: (command) => this.#command(command),
-      isHeard: () => machineMs() - this.#lastPulseMs <= this.#leaseMs,
+      isHeard: () => this.silentMs <= this.#leaseMs,
       entries: (from, bytesMax) => this.#entries(options.id, from, bytesMax),
       hold: (index) => this.#record(TO_WORKER.hold, [options.id, index]),
       taken: (bytes) => this.#record(TO_WORKER.taken, [options.id, bytes]),

@@ -203,6 +203,7 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ],
   ['RingwatchBrokerDown', { [BROKER_DOWN]: step(0, 1) }],
   ['RingwatchBrokerLinkDown', { [LINK_DOWN]: step(0, 1) }],
+  ['RingwatchBrokerSlow', { 'ringwatch_broker_slow{broker="broker-1",resource="disk"}': step(0, 1) }],
   ['RingwatchNoLeader', { [LEADERLESS]: step(0, 1) }],
   ['RingwatchUnderReplicated', { [MISSING_VOTES]: step(0, 16) }],
   ['RingwatchRepeatedElections', { ringwatch_elections_total: counter(0, 0.3) }],

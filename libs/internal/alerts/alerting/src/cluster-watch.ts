@@ -29,8 +29,10 @@ const CONDITIONS = [
   {
     health: 'leaderless',
     name: 'RingwatchQuorumLost',
-    summary: 'The broker cluster has lost its quorum',
-    description: 'No rules are evaluated. Start the stopped brokers, or recover the cluster.',
+    summary: 'The gateway reaches no quorum of brokers',
+    description:
+      'Rules may not be evaluated. If other gateways work, check the network of this one. Otherwise start ' +
+      'the stopped brokers, or recover the cluster.',
   },
 ] as const;
 /** An election or a restart takes less than this many intervals. */

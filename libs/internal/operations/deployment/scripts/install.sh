@@ -70,7 +70,7 @@ start_process() {
     echo "$app: started"
     return
   fi
-  bash wait-ready.sh "$app"
+  bash wait-ready.sh --warm "$app"
   echo "$app: restarted"
 }
 

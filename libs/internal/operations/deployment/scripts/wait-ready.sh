@@ -1,15 +1,21 @@
 #!/bin/bash
 # Waits until all ringwatch processes of this machine are ready, or until APP serves requests, even if degraded.
+# With --warm, a broker must also have loaded its recent samples.
 #
-# usage: bash wait-ready.sh [APP]
+# usage: bash wait-ready.sh [--warm] [APP]
 set -euo pipefail
+warm=false
+if [[ ${1:-} == --warm ]]; then
+  warm=true
+  shift
+fi
 only=${1:-}
-seconds_max=120
 pattern='^\{"status":"ready"'
 if [[ -n $only ]]; then pattern='^\{"status":"(ready|degraded)"'; fi
 
 wait_for() {
-  local app=$1 url=$2 response deadline=$((SECONDS + seconds_max))
+  local app=$1 url=$2 seconds_max=$3 response
+  local deadline=$((SECONDS + seconds_max))
   while true; do
     response=$(curl -sS --noproxy '*' --max-time 5 --cacert "/etc/ringwatch/$app/ca.pem" "$url" 2>&1) || true
     if [[ $response =~ $pattern ]]; then return; fi
@@ -26,5 +32,7 @@ wait_for() {
 }
 
 while read -r -u 3 app _ url _; do
-  if [[ $url != - && (-z $only || $only == "$app") ]]; then wait_for "$app" "$url"; fi
+  if [[ $url == - || (-n $only && $only != "$app") ]]; then continue; fi
+  wait_for "$app" "$url" 120
+  if $warm && [[ $app == broker ]]; then wait_for "$app" "$url?warm=true" 900; fi
 done 3< "$(dirname "$0")/processes.txt"

@@ -29,3 +29,4 @@ export { DEFAULT_QUERY_LIMITS } from './runtime/query-limits.ts';
 export { QueryMeter } from './thread/query-meter.ts';
 export { SlowQueryLog, type FinishedQuery } from './thread/slow-query-log.ts';
 export { targetLabels } from './model/host-labels.ts';
+export { WarmUp } from './thread/warm-up.ts';

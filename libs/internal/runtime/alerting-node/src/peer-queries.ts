@@ -22,6 +22,8 @@ export interface PeerQueriesOptions {
   /** Adds this broker's settings to a query. */
   readonly withSettings: (query: RuleQuery) => RuleQuery;
   readonly run: RunRuleQuery;
+  /** False for a broker that is slow, cold or silent. Default: true. */
+  readonly servesQuickly?: (node: number) => boolean;
   readonly clock: Clock;
 }
 
@@ -37,7 +39,9 @@ export class PeerQueries implements RulePeers {
   constructor(private readonly options: PeerQueriesOptions) {}
 
   available(): readonly string[] {
-    return rulePeersOf(this.options.control.state, this.options.self);
+    const { control, self, servesQuickly = () => true } = this.options;
+    const { members } = control.state;
+    return rulePeersOf(control.state, self).filter((id) => servesQuickly(members.get(id)?.nodeId ?? 0));
   }
 
   async query(memberId: string, request: RuleQuery, signal: AbortSignal): Promise<RuleQueryResult> {

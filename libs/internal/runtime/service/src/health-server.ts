@@ -42,21 +42,24 @@ export interface HealthAnswer {
 
 /** The grace period for responses in flight at close. */
 const CLOSE_MS = 250;
+const WARM_PARAMETER = /[?&]warm(=true|=1)?(&|$)/;
 const JSON_TYPE = 'application/json; charset=utf-8';
 
 /**
  * Builds the response for a health path. `/livez` shows only that the event loop runs. It has no
  * dependencies, so a slow Redis cannot cause a restart.
+ * @param url of the request. With `warm=true`, `/readyz` also fails while the process is cold.
  */
 export async function answerHealth(
   path: HealthPath,
   { readiness, metrics }: HealthSources,
+  url = '',
 ): Promise<HealthAnswer> {
   switch (path) {
     case '/livez':
       return { status: 200, contentType: JSON_TYPE, body: '{"status":"alive"}' };
     case '/readyz': {
-      const report = readiness.report();
+      const report = WARM_PARAMETER.test(url) ? readiness.reportWarm() : readiness.report();
       const status = report.status === 'ready' || report.status === 'degraded' ? 200 : 503;
       return { status, contentType: JSON_TYPE, body: JSON.stringify(report) };
     }
@@ -103,7 +106,7 @@ export class HealthServer {
           new Fault('unimplemented', 'only GET is supported', { reason: 'method_not_allowed' }),
         );
       else
-        void answerHealth(path, sources).then(
+        void answerHealth(path, sources, request.url).then(
           (answer) => send(response, answer),
           (error: unknown) => {
             sources.logger?.error({ error, path }, 'request failed with an internal error');

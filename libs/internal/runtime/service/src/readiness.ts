@@ -15,6 +15,7 @@ export interface ReadinessReport {
 export class Readiness {
   readonly #checks = new Map<string, () => Check | undefined>();
   #draining = false;
+  #readColdness = (): string | undefined => undefined;
 
   /** Adds or replaces a check that is evaluated for each request. `read` must be cheap and must not throw. */
   watch(name: string, read: () => Check): void {
@@ -35,6 +36,22 @@ export class Readiness {
   set(name: string, state: CheckState, detail?: string): void {
     const check: Check = detail === undefined ? { state } : { state, detail };
     this.#checks.set(name, () => check);
+  }
+
+  /** @internal `read` returns why the process is not at its full speed yet, for {@link reportWarm}. */
+  watchWarmth(read: () => string | undefined): void {
+    this.#readColdness = read;
+  }
+
+  /**
+   * @internal As {@link report}, with the check `warm`, which fails until the process is at its full speed.
+   */
+  reportWarm(): ReadinessReport {
+    const report = this.report();
+    const detail = this.#readColdness();
+    if (detail === undefined) return { ...report, checks: { ...report.checks, warm: { state: 'ok' } } };
+    const status = this.#draining ? 'draining' : 'failed';
+    return { status, checks: { ...report.checks, warm: { state: 'failed', detail } } };
   }
 
   /** Removes the check `name`. */

@@ -22,7 +22,7 @@ type Link = readonly [NodeId, NodeId];
 
 const REACHED_MS = 1_000;
 const UNREACHABLE_MS = 2_500;
-/** Heartbeats carry the views every second, or every 2 s while a member does not respond. */
+/** Heartbeats carry the views every second. Up to release 0.4.0, a silent member makes that 2 s. */
 const VIEW_AGE_MS_MAX = 4_000;
 const CONFIRM_MS = 3_000;
 
@@ -31,13 +31,21 @@ export class BrokenLinks {
   #broken: readonly Link[] = [];
   #running: ReadonlySet<NodeId> = new Set();
 
-  /** @param views the latest view of each broker, including this broker. */
-  update(views: ReadonlyMap<NodeId, LinkView>, nowMs: number): void {
+  /**
+   * @param views the latest view of each broker, including this broker.
+   * @param isSlow a slow broker is silent although its links work.
+   */
+  update(
+    views: ReadonlyMap<NodeId, LinkView>,
+    nowMs: number,
+    isSlow = (_node: NodeId): boolean => false,
+  ): void {
     const current = new Map([...views].filter(([, { atMs }]) => nowMs - atMs < VIEW_AGE_MS_MAX));
     const suspectedSinceMs = new Map<string, number>();
     const broken: Link[] = [];
     this.#running = findRunning(current);
     for (const [key, link] of findSuspectedLinks(current, this.#running)) {
+      if (link.some(isSlow)) continue;
       const sinceMs = this.#suspectedSinceMs.get(key) ?? nowMs;
       suspectedSinceMs.set(key, sinceMs);
       if (nowMs - sinceMs >= CONFIRM_MS) broken.push(link);

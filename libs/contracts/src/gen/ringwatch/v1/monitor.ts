@@ -300,7 +300,14 @@ export interface QueryRequest {
     | boolean
     | undefined;
   /** For "changes": ranks each histogram or summary once, by its mean or its count. */
-  readonly foldsHistograms?: boolean | undefined;
+  readonly foldsHistograms?:
+    | boolean
+    | undefined;
+  /**
+   * True if the caller can query another broker instead. A broker that is slow, or still loads its head, then
+   * fails with UNAVAILABLE and the reason "declined".
+   */
+  readonly mayDecline?: boolean | undefined;
 }
 
 /**
@@ -1000,7 +1007,11 @@ export interface ClusterMember {
     | string
     | undefined;
   /** True if the broker runs, but its link to the responding broker is broken. */
-  readonly isLinkBroken?: boolean | undefined;
+  readonly isLinkBroken?:
+    | boolean
+    | undefined;
+  /** "main-thread" or "disk", while the broker runs but is far slower than its peers. */
+  readonly slowResource?: string | undefined;
 }
 
 export interface ClusterMember_AddressesEntry {
@@ -2658,6 +2669,7 @@ function createBaseQueryRequest(): QueryRequest {
     withReports: undefined,
     ranksTargets: undefined,
     foldsHistograms: undefined,
+    mayDecline: undefined,
   };
 }
 
@@ -2719,6 +2731,9 @@ export const QueryRequest: MessageFns<QueryRequest> = {
     }
     if (message.foldsHistograms !== undefined) {
       writer.uint32(176).bool(message.foldsHistograms);
+    }
+    if (message.mayDecline !== undefined) {
+      writer.uint32(184).bool(message.mayDecline);
     }
     return writer;
   },
@@ -2886,6 +2901,14 @@ export const QueryRequest: MessageFns<QueryRequest> = {
             }
 
             message.foldsHistograms = reader.bool();
+            continue;
+          }
+          case 23: {
+            if (tag !== 184) {
+              break;
+            }
+
+            message.mayDecline = reader.bool();
             continue;
           }
         }
@@ -7036,6 +7059,7 @@ function createBaseClusterMember(): ClusterMember {
     problem: undefined,
     name: undefined,
     isLinkBroken: undefined,
+    slowResource: undefined,
   };
 }
 
@@ -7079,6 +7103,9 @@ export const ClusterMember: MessageFns<ClusterMember> = {
     }
     if (message.isLinkBroken !== undefined) {
       writer.uint32(104).bool(message.isLinkBroken);
+    }
+    if (message.slowResource !== undefined) {
+      writer.uint32(114).string(message.slowResource);
     }
     return writer;
   },
@@ -7201,6 +7228,14 @@ export const ClusterMember: MessageFns<ClusterMember> = {
             }
 
             message.isLinkBroken = reader.bool();
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.slowResource = reader.string();
             continue;
           }
         }

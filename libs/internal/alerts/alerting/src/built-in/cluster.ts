@@ -22,6 +22,17 @@ export const CLUSTER: readonly Definition[] = [
       'the firewalls, routes and MTUs between their gRPC and Raft ports.',
   },
   {
+    name: 'RingwatchBrokerSlow',
+    expression: `${worstOf('ringwatch_broker_slow', 'broker', 'resource')} > 0`,
+    forMs: 15 * SECOND,
+    severity: 'critical',
+    summary: 'Broker {{ $labels.broker }} is far slower than its peers: {{ $labels.resource }}',
+    description:
+      'The other brokers have taken over its work, so another failure may stop the service. For ' +
+      '`main-thread`, check its swapping, its CPU limit and its memory. For `disk`, check the latency of ' +
+      'the disk that has its data directory.',
+  },
+  {
     name: 'RingwatchNoLeader',
     expression: `${worstOf('ringwatch_partition_leaderless', 'partition')} > 0`,
     forMs: MINUTE,

@@ -10,6 +10,7 @@ const LINES_PER_RULE_MAX = 10;
 const IN_CLUSTER_STATE = new Set([
   'RingwatchBrokerDown',
   'RingwatchBrokerLinkDown',
+  'RingwatchBrokerSlow',
   'RingwatchNoLeader',
   'RingwatchUnderReplicated',
 ]);

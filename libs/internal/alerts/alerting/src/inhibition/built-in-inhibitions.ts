@@ -37,6 +37,12 @@ export const BUILT_IN_INHIBITIONS: readonly BuiltInInhibition[] = [
   { source: 'RingwatchBrokerDown', targets: LATE_EVALUATIONS },
   { source: 'RingwatchBrokerLinkDown', targets: LATE_EVALUATIONS },
   {
+    source: 'RingwatchBrokerSlow',
+    targets: ['RingwatchBrokerDown', 'RingwatchUnderReplicated'],
+    equal: ['broker'],
+  },
+  { source: 'RingwatchBrokerSlow', targets: [...LATE_EVALUATIONS, ...SLOW_REQUESTS] },
+  {
     source: 'RingwatchNoLeader',
     targets: [
       HOST_OFFLINE,

@@ -88,6 +88,8 @@ export class QueryServer {
         return void this.#run(message);
       case 'feed':
         return this.#feed(this.head as Head, message.batch);
+      case 'await-head':
+        return void this.head?.loaded().then(() => this.port.postMessage({ type: 'head-loaded' }));
       case 'cancel':
         return this.#running.get(message.query)?.abort(new Fault('cancelled', 'the query was cancelled'));
       case 'batch':

@@ -1,8 +1,8 @@
 /**
  * Runs queries in a thread of their own, so that they do not delay acknowledgements.
  *
- * 1. The thread starts with the first query. If it crashes or hangs, its queries fail, and the next query
- *    starts a new thread.
+ * 1. The thread starts with the head or the first query. If it crashes or hangs, its queries fail, and the
+ *    next query starts a new thread.
  * 2. A query that is cancelled or times out fails at once, and its reads stop at once. Its evaluation stops
  *    at the end of the current time slice.
  */
@@ -91,6 +91,7 @@ interface RunningThread {
   readonly cancelled: Map<number, () => void>;
   /** By query. The cost of a cancelled query arrives after its caller has left. */
   readonly costs: Map<number, (cost: QueryCost | undefined) => void>;
+  readonly onLoaded: (() => void)[];
 }
 
 export class QueryThread {
@@ -172,6 +173,18 @@ export class QueryThread {
     this.#thread.feed?.start();
   }
 
+  /** Starts the head, and resolves when it has its stored samples, or when its thread has ended. */
+  loadHead(): Promise<void> {
+    const { headSources, headBytes = 0 } = this.options;
+    if (this.#isClosed || headSources === undefined || headBytes === 0) return Promise.resolve();
+    this.prepare();
+    const { feed, worker, onLoaded } = this.#thread as RunningThread;
+    feed?.followAll();
+    feed?.flush();
+    worker.postMessage({ type: 'await-head' });
+    return new Promise((resolve) => void onLoaded.push(resolve));
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#thread !== undefined) await this.#end(this.#thread, stopping());
@@ -210,6 +223,7 @@ export class QueryThread {
       waiting: new Map(),
       cancelled: new Map(),
       costs: new Map(),
+      onLoaded: [],
     };
     worker.on('message', (message) => this.#receive(thread, message));
     for (const event of ['error', 'exit'] as const)
@@ -239,6 +253,8 @@ export class QueryThread {
       case 'head-usage':
         this.headUsage = message.usage;
         return;
+      case 'head-loaded':
+        return thread.onLoaded.shift()?.();
       case 'open':
         if (thread.waiting.has(message.query) || (message.query === LOADER_QUERY && this.#thread === thread))
           thread.reads.open(message.query, message.read, message.what, message.work);
@@ -305,6 +321,7 @@ export class QueryThread {
     this.cacheUsage.bytes = 0;
     this.headUsage = NO_HEAD;
     thread.feed?.close();
+    for (const resolve of thread.onLoaded.splice(0)) resolve();
     thread.reads.closeQuery(LOADER_QUERY);
     for (const query of [...thread.waiting.keys(), ...thread.cancelled.keys()])
       this.#finish(thread, query, fault);

@@ -43,6 +43,7 @@ export type ToQueryThread =
       readonly remotePartitions?: readonly number[] | undefined;
     }
   | { readonly type: 'feed'; readonly batch: FeedBatch }
+  | { readonly type: 'await-head' }
   | { readonly type: 'cancel'; readonly query: number }
   /** The reply that is `done` closes the read, and may have its last batch. Each message wakes a thread. */
   | { readonly type: 'batch'; readonly read: number; readonly next: IteratorResult<unknown> }
@@ -74,6 +75,7 @@ export type FromQueryThread =
     }
   | { readonly type: 'feed-command'; readonly command: FeedCommand }
   | { readonly type: 'head-usage'; readonly usage: HeadUsage }
+  | { readonly type: 'head-loaded' }
   | { readonly type: 'cache-usage'; readonly usage: CacheUsage }
   | { readonly type: 'corrupt'; readonly detail: string }
   | { readonly type: 'pull'; readonly read: number; readonly work: number }

@@ -2,6 +2,7 @@
 import { ClusterReconciler, type MovedGroup, type ReconcilerOptions } from '@ringwatch/cluster';
 import { toFault, type Logger } from '@ringwatch/kernel';
 import type { LinkMonitor } from '../membership/link-monitor.ts';
+import type { ProgressMonitor } from '../membership/progress-monitor.ts';
 import type { PartitionHistory } from './partition-history.ts';
 import { ReplicaReconciler, type PlacedReplica, type ReplicaHost } from './replica-reconciler.ts';
 import { RestingLoop } from './resting-loop.ts';
@@ -19,6 +20,7 @@ export interface ReconciliationOptions extends Omit<ReconcilerOptions, 'member' 
   };
   readonly history: PartitionHistory;
   readonly links?: Pick<LinkMonitor, 'poorlyConnected'>;
+  readonly progress?: Pick<ProgressMonitor, 'unfit'>;
   /** See `ReplicaReconcilerOptions.mayDrop`. */
   readonly mayDrop?: () => boolean;
   /** See `ReplicaReconcilerOptions.hasImported`. */
@@ -46,7 +48,7 @@ export function startReconciliation(options: ReconciliationOptions): Reconciliat
       return member();
     },
     get busy() {
-      return options.links?.poorlyConnected ?? new Set<number>();
+      return new Set([...(options.links?.poorlyConnected ?? []), ...(options.progress?.unfit ?? [])]);
     },
     get partitions() {
       return new Map(Array.from(local(), ([partition, { group }]) => [partition, group]));

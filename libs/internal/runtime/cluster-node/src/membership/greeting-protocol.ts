@@ -1,6 +1,6 @@
 /** The messages of the membership protocol, and the ports through which a broker exchanges them. */
 import type { Greeting, MemberProfile } from '@ringwatch/cluster';
-import type { AnyControlEntry } from '@ringwatch/cluster/internal';
+import type { AnyControlEntry, Delay } from '@ringwatch/cluster/internal';
 import type { NodeId } from '@ringwatch/raft';
 import type { SeriesUsage } from '@ringwatch/replica/internal';
 import type { FoundLoss } from '../losses/found-loss.ts';
@@ -19,6 +19,10 @@ export interface BrokerCondition {
   /** Absent up to release 0.3.0, like `fullStores`. */
   readonly peerSilences?: PeerSilences;
   readonly fullStores?: readonly FullStore[];
+  /** Absent up to release 0.4.0, like `isCold`. */
+  readonly delay?: Delay;
+  /** True while the broker loads its head. */
+  readonly isCold?: boolean;
   /** Present while the broker has both an embedded store and the address of a Redis. */
   readonly redis?: RedisReport | undefined;
 }

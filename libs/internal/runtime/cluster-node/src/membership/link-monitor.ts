@@ -16,6 +16,7 @@ export interface LinkMonitorOptions {
   readonly peers: Pick<Peers, 'isDisconnected' | 'connect'>;
   /** Returns the open Raft groups, including the control group. */
   readonly groups: () => readonly MovedGroup[];
+  readonly isSlow?: (node: NodeId) => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -83,7 +84,7 @@ export class LinkMonitor {
     const views = new Map(others.linkViews);
     views.set(nodeId, { atMs: nowMs, silentMs: new Map(this.#silences) });
     const cutBefore = this.cutPeers;
-    this.#links.update(views, nowMs);
+    this.#links.update(views, nowMs, this.options.isSlow);
     this.#logNewCuts(cutBefore);
     await Promise.all(groups().map((group) => this.#links.routeAround(group)));
   }

@@ -121,6 +121,27 @@ export class OtherBrokers {
     return serving;
   }
 
+  /** Whether this broker serves requests. */
+  get hasStarted(): boolean {
+    return this.#hasStarted;
+  }
+
+  /** As {@link serving}: the time since any broker heard from the member, and the age of its condition. */
+  get started(): ReadonlyMap<NodeId, { readonly silentMs: number; readonly reportAgeMs: number }> {
+    const nowMs = this.options.clock.monotonicMs();
+    const sights = [...this.sights.values()];
+    const entries = Array.from(this.serving, ([node, reportedMs]) => {
+      const { id } = (this.#others.get(node) as OtherBroker).profile;
+      const heardMs = Math.max(...sights.map(({ atMs, silentMs }) => atMs - (silentMs.get(id) ?? Infinity)));
+      return [node, { silentMs: nowMs - heardMs, reportAgeMs: nowMs - reportedMs }] as const;
+    });
+    return new Map(entries);
+  }
+
+  conditionOf(node: NodeId): BrokerCondition | undefined {
+    return this.#others.get(node)?.condition;
+  }
+
   /** Whether the latest request of each other member reported that it serves requests. */
   get haveStarted(): boolean {
     return [...this.#others.values()].every(({ hasStarted = false }) => hasStarted);
@@ -300,7 +321,10 @@ export class OtherBrokers {
 
   async #sendHeartbeats(): Promise<void> {
     const { clock } = this.options;
+    const dueMs = clock.monotonicMs() + HEARTBEAT_EVERY_MS;
     await this.greetAll();
-    if (!this.#isClosed) this.#cancel = clock.after(HEARTBEAT_EVERY_MS, () => void this.#sendHeartbeats());
+    // A silent member must not delay the heartbeats to the others.
+    const delayMs = Math.max(0, dueMs - clock.monotonicMs());
+    if (!this.#isClosed) this.#cancel = clock.after(delayMs, () => void this.#sendHeartbeats());
   }
 }

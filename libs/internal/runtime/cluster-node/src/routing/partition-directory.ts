@@ -22,6 +22,8 @@ export interface ClusterLocator {
     Partial<Pick<ControlState, 'copies'>>;
   /** Returns the gRPC address from a node's latest heartbeat, which overrides the control state. */
   readonly addressOf: (node: NodeId) => string | undefined;
+  /** False for a broker that is slow, cold or silent. Default: true. */
+  readonly servesQuickly?: (node: NodeId) => boolean;
 }
 
 export interface PartitionDirectoryOptions extends ClusterLocator {
@@ -58,7 +60,9 @@ export class PartitionDirectory {
     const self = serves(partition) ? this.#memberOf(nodeId) : undefined;
     const fit = this.#membersOf([...ids]).filter((member) => member.nodeId !== nodeId || self !== undefined);
     if (self !== undefined && !fit.includes(self)) fit.push(self);
-    return this.#ordered(fit, this.leaderOf(partition)?.nodeId);
+    const { servesQuickly = () => true } = this.options;
+    const isQuick = (replica: ReplicaLocation): number => Number(servesQuickly(replica.nodeId));
+    return this.#ordered(fit, this.leaderOf(partition)?.nodeId).sort((a, b) => isQuick(b) - isQuick(a));
   }
 
   /** Returns the local group's leader, else the last hint, else the preferred leader among the voters. */

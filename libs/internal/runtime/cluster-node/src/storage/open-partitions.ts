@@ -5,7 +5,7 @@ import type { MetricsStore } from '@ringwatch/metrics-store';
 import type { StorageClusters } from '@ringwatch/metrics-store/internal';
 import { migrationGap, migrationSettings, type Migration } from '@ringwatch/migration';
 import type { RetentionHistory } from '@ringwatch/query';
-import type { RaftThread } from '@ringwatch/raft-node';
+import type { RaftThread, ThreadGroup } from '@ringwatch/raft-node';
 import type { Missing } from '@ringwatch/replica';
 import type { SealedHistory, SealedStore, SharedHistory } from '@ringwatch/sealing';
 import type { HistoryMover } from '../history/history-mover.ts';
@@ -21,7 +21,9 @@ import { startReconciliation, type Reconciliation } from '../hosting/start-recon
 import { ClusterLosses } from '../losses/cluster-losses.ts';
 import type { CorruptionLog } from '../losses/corruption-log.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
+import type { PeerSilences } from '../membership/greeting-protocol.ts';
 import { LinkMonitor } from '../membership/link-monitor.ts';
+import { ProgressMonitor } from '../membership/progress-monitor.ts';
 import { PeerChannels } from '../routing/peer-channels.ts';
 import { Peers } from '../routing/peers.ts';
 import { RetentionAdmin } from '../routing/retention-admin.ts';
@@ -64,6 +66,7 @@ export interface OpenedPartitions {
   readonly raft: RaftThread;
   readonly peers: Peers;
   readonly links: LinkMonitor;
+  readonly progress: ProgressMonitor;
   /** Present if release 529322a wrote the data directory, which must then be migrated. */
   readonly migration: Migration | undefined;
   /** Flushes for up to `--drain-ms`, then closes the log and the store. */
@@ -127,8 +130,9 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
     });
     const { partitions, logSpace, seriesBudget } = host;
     guards.partitions = partitions;
+    const { links, progress } = monitorPeers({ raft, control, partitions, peers }, options);
     const routing = createRouting(partitions, {
-      routing: { peers, channels, addressOf, state },
+      routing: { peers, channels, addressOf, state, servesQuickly: (node) => progress.servesQuickly(node) },
       nodeId,
       clock,
     });
@@ -136,8 +140,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
     await recordLogExists();
     const migration =
       legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, writes, store }));
-    const links = monitorLinks({ raft, control, partitions, peers }, options);
-    const reconciliation = reconcile({ control, host, history, links, migration }, options);
+    const reconciliation = reconcile({ control, host, history, links, progress, migration }, options);
     others.setGapSource(() => findCopyGapEnd({ partitions, history, self, state, clock }));
     const losses = new ClusterLosses({
       partitions,
@@ -150,6 +153,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       seriesUsage: seriesBudget.usage,
       losses: losses.own,
       peerSilences: links.silences,
+      ...progress.condition,
       fullStores: listFullStores(partitions),
       redis: storeSwitch.report,
     }));
@@ -175,6 +179,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
     poller.start();
     const close = async (): Promise<void> => {
       links.stop();
+      progress.stop();
       await storeSwitch.stop();
       // Stopping the history interrupts a drop, for which the reconciliation would wait.
       await Promise.all([reconciliation.stop(), copying.stop(), shared.stop(), applier.stop()]);
@@ -221,6 +226,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       raft,
       peers,
       links,
+      progress,
       migration,
       close,
     };
@@ -230,21 +236,28 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
   }
 }
 
-function monitorLinks(
+function monitorPeers(
   { raft, control, partitions, peers }: Pick<OpenedPartitions, 'raft' | 'control' | 'partitions' | 'peers'>,
   { membership: { nodeId, others }, clock, logger }: StorageOptions,
-): LinkMonitor {
-  const links = new LinkMonitor({
+): Pick<OpenedPartitions, 'links' | 'progress'> {
+  const groups = (): ThreadGroup[] => [
+    control.group,
+    ...Array.from(partitions.local.values(), ({ group }) => group),
+  ];
+  const shared = {
     nodeId,
     raft,
     others,
     peers,
-    groups: () => [control.group, ...Array.from(partitions.local.values(), ({ group }) => group)],
+    groups,
     clock,
     logger: withPeerNames(logger, () => control.state),
-  });
+  };
+  const progress = new ProgressMonitor({ ...shared, raftSilences: (): PeerSilences => links.silences });
+  const links = new LinkMonitor({ ...shared, isSlow: (node) => progress.isSuspect(node) });
   void links.run();
-  return links;
+  void progress.run();
+  return { links, progress };
 }
 
 function reconcile(
@@ -253,8 +266,9 @@ function reconcile(
     host,
     history,
     links,
+    progress,
     migration,
-  }: Pick<OpenedPartitions, 'control' | 'host' | 'history' | 'links' | 'migration'>,
+  }: Pick<OpenedPartitions, 'control' | 'host' | 'history' | 'links' | 'progress' | 'migration'>,
   { config, name, membership, clock, logger }: StorageOptions,
 ): Reconciliation {
   return startReconciliation({
@@ -266,6 +280,7 @@ function reconcile(
     onControlChange: (listener) => control.onChange(listener),
     host,
     links,
+    progress,
     history,
     freeBytes: () => statfs(config.dataDir).then(({ bavail, bsize }) => bavail * bsize),
     // A migration reads the old history of all partitions from the store, so a drop would lose reports.

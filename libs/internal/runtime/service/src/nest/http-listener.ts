@@ -196,8 +196,8 @@ export class HttpListener {
       done();
     });
     for (const path of HEALTH_PATHS) {
-      fastify.get(path, async (_request, reply) => {
-        const { status, contentType, body } = await answerHealth(path, sources);
+      fastify.get(path, async (request, reply) => {
+        const { status, contentType, body } = await answerHealth(path, sources, request.url);
         return reply
           .status(status)
           .headers({ 'content-type': contentType, 'cache-control': 'no-store' })

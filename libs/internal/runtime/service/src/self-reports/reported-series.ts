@@ -35,6 +35,7 @@ const SUBJECT_METRICS: ReadonlySet<string> = new Set([
   'ringwatch_broker_down',
   'ringwatch_broker_link_down',
   'ringwatch_broker_missing_votes',
+  'ringwatch_broker_slow',
   'ringwatch_ha_pair_problem',
   'ringwatch_history_loss_timestamp_seconds',
   'ringwatch_notification_config_failing',

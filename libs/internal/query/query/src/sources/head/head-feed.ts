@@ -1,7 +1,7 @@
 /**
  * The main thread's side of the head: it follows the replicas that this broker serves, and runs barriers.
  *
- * 1. The feed starts with rule evaluation or the first PromQL query, so any other broker pays nothing.
+ * 1. The feed starts with the broker, or else with the first PromQL query.
  * 2. The feed never delays a write. If the query thread falls behind, the heads are dropped and rebuilt.
  * 3. A head is replaced when its replica, routes, retention or store changes, and when series are deleted
  *    or blocks are adopted.
@@ -64,6 +64,11 @@ export class HeadFeed {
   start(): void {
     if (this.#stopTicks !== undefined) return;
     this.#scheduleTick();
+    this.followAll();
+  }
+
+  /** Attaches a head to each replica that lacks a valid one. */
+  followAll(): void {
     for (let partition = 0; partition < this.options.partitionCount; partition++) this.#follow(partition);
   }
 
@@ -90,7 +95,7 @@ export class HeadFeed {
   immediateBarrier(): Barrier | undefined {
     const { partitions, partitionCount, clock } = this.options;
     if (this.#attached.size < partitionCount || partitions.areCurrent?.() !== true) return undefined;
-    for (let partition = 0; partition < partitionCount; partition++) this.#follow(partition);
+    this.followAll();
     return { nowMs: clock.nowMs(), remote: [], behind: [] };
   }
 

@@ -3,7 +3,7 @@
  * origins of a new head or host, and later the origins that a query had to scan.
  */
 import { Fault } from '@ringwatch/kernel';
-import { SampleBuffer, type TimeSpan } from '@ringwatch/series-index';
+import { SampleBuffer, WINDOW_MS, type TimeSpan } from '@ringwatch/series-index';
 import type { SourceContext } from '../source-context.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
 import { loadKeys, loadSamples } from './origin-loads.ts';
@@ -11,6 +11,12 @@ import { loadKeys, loadSamples } from './origin-loads.ts';
 const ORIGINS_PER_READ = { reports: 256, imported: 32, new: 128 };
 /** The delay before an origin is loaded again. It doubles while loads fail or are invalidated. */
 const RETRY_MS = { first: 1_000, max: 300_000 };
+
+/** Rules and the default pages read at most this far back. */
+const NEWEST_MS = 15 * 60_000;
+
+/** The requested origins of each head, with the start of the range that a query needed. */
+type Queue = Map<HostedHead, Map<HostOrigin, number>>;
 
 export interface HeadLoaderOptions {
   readonly context: () => SourceContext;
@@ -20,8 +26,9 @@ export interface HeadLoaderOptions {
 }
 
 export class HeadLoader {
-  /** The requested origins of each head, with the start of the range that a query needed. */
-  readonly #requests = new Map<HostedHead, Map<HostOrigin, number>>();
+  readonly #requests: Queue = new Map();
+  /** The origins of new heads, whose newest samples precede all other loads. */
+  readonly #newest: Queue = new Map();
   readonly #attempts = new WeakMap<HostOrigin, { readonly atMs: number; readonly delayMs: number }>();
   /** The origins whose last read had corrupt data or passed a limit. Each is read alone from then on. */
   readonly #suspects = new WeakSet<HostOrigin>();
@@ -39,18 +46,24 @@ export class HeadLoader {
     if (!lacksSamples(origin) && startMs >= origin.indexedFromMs) return;
     const isAdmitted =
       this.#requests.get(origin.head)?.has(origin) === true || this.#beginAttempt(origin, nowMs);
-    if (isAdmitted) this.#enqueue(origin, startMs);
+    if (isAdmitted) this.#enqueue(this.#requests, origin, startMs);
   }
 
   /** Asks for the recent samples of the origins. */
   preload(origins: readonly HostOrigin[]): void {
-    for (const origin of origins) if (lacksSamples(origin)) this.#enqueue(origin, Infinity);
+    for (const origin of origins) if (lacksSamples(origin)) this.#enqueue(this.#requests, origin, Infinity);
   }
 
-  #enqueue(origin: HostOrigin, startMs: number): void {
-    const requests = this.#requests.get(origin.head) ?? new Map<HostOrigin, number>();
+  /** As {@link preload}, but the last minutes of all such origins come first. */
+  preloadNewestFirst(origins: readonly HostOrigin[]): void {
+    for (const origin of origins) if (lacksSamples(origin)) this.#enqueue(this.#newest, origin, Infinity);
+    this.preload(origins);
+  }
+
+  #enqueue(queue: Queue, origin: HostOrigin, startMs: number): void {
+    const requests = queue.get(origin.head) ?? new Map<HostOrigin, number>();
     requests.set(origin, Math.min(startMs, requests.get(origin) ?? startMs));
-    this.#requests.set(origin.head, requests);
+    queue.set(origin.head, requests);
     this.#running ??= Promise.resolve().then(() => this.#run());
   }
 
@@ -65,20 +78,34 @@ export class HeadLoader {
   }
 
   async #run(): Promise<void> {
-    for (const [head, requests] of this.#requests) {
+    while (this.#newest.size + this.#requests.size > 0) {
+      const queue = this.#newest.size > 0 ? this.#newest : this.#requests;
+      const [head, requests] = queue.entries().next().value as [HostedHead, Map<HostOrigin, number>];
       const batch = this.#takeBatch(requests);
       // The head moves to the end of the map, so that partitions take turns.
-      this.#requests.delete(head);
+      queue.delete(head);
       if (!head.isReady) continue;
-      if (requests.size > 0) this.#requests.set(head, requests);
-      const origins = [...batch.keys()].filter(({ isRemoved }) => !isRemoved);
-      await this.#load(origins.filter(lacksSamples), head.floorMs, 'samples');
-      const unindexed = origins.filter((origin) => (batch.get(origin) as number) < origin.indexedFromMs);
-      const startMs = Math.min(...unindexed.map((origin) => batch.get(origin) as number));
-      if (startMs < head.floorMs && this.options.hasSpareMemory())
-        await this.#load(unindexed, startMs, 'series');
+      if (requests.size > 0) queue.set(head, requests);
+      for (const origin of batch.keys()) if (origin.isRemoved) batch.delete(origin);
+      await (queue === this.#newest ? this.#loadNewest(head, batch) : this.#loadRequested(head, batch));
     }
     this.#running = undefined;
+  }
+
+  #loadNewest(head: HostedHead, batch: ReadonlyMap<HostOrigin, number>): Promise<void> {
+    const windowMs = Math.floor((this.options.nowMs() - NEWEST_MS) / WINDOW_MS) * WINDOW_MS;
+    const startMs = Math.max(head.floorMs, windowMs);
+    const origins = [...batch.keys()].filter(({ completeFromMs: fromMs }) => fromMs > startMs);
+    return this.#load(origins, startMs, 'samples');
+  }
+
+  async #loadRequested(head: HostedHead, batch: ReadonlyMap<HostOrigin, number>): Promise<void> {
+    const origins = [...batch.keys()];
+    await this.#load(origins.filter(lacksSamples), head.floorMs, 'samples');
+    const unindexed = origins.filter((origin) => (batch.get(origin) as number) < origin.indexedFromMs);
+    const startMs = Math.min(...unindexed.map((origin) => batch.get(origin) as number));
+    if (startMs < head.floorMs && this.options.hasSpareMemory())
+      await this.#load(unindexed, startMs, 'series');
   }
 
   /** The origins of a batch have the same {@link kindOf}. */

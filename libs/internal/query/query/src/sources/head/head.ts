@@ -67,6 +67,7 @@ export class Head {
   #nowMs = 0;
   #maintainedMs = 0;
   #evictedMs = 0;
+  #onApplied: (() => void)[] = [];
 
   constructor(private readonly options: HeadOptions) {
     this.#bytesMax = options.bytesMax * (1 - SELECTIONS_PART);
@@ -102,6 +103,13 @@ export class Head {
     return head?.isReady === true ? head : undefined;
   }
 
+  /** Resolves when the attached heads have loaded their stored samples, or have failed to. */
+  async loaded(): Promise<void> {
+    while (this.#heads.some(({ isReady }) => !isReady))
+      await new Promise<void>((resolve) => void this.#onApplied.push(resolve));
+    await this.loader.idle();
+  }
+
   apply(batch: FeedBatch): void {
     this.#nowMs = batch.nowMs;
     if (this.#floorMs > this.#nowMs) this.#restartAfterClockStep();
@@ -112,6 +120,7 @@ export class Head {
     this.#reader.apply(batch, this.#floorMs);
     if (Math.abs(this.#nowMs - this.#maintainedMs) >= MAINTAIN_EVERY_MS) this.#maintain();
     this.#enforceLimit();
+    for (const resume of this.#onApplied.splice(0)) resume();
     if (batch.sentBytes !== undefined) this.options.send({ type: 'acknowledge', sentBytes: batch.sentBytes });
   }
 
@@ -130,7 +139,7 @@ export class Head {
   #activate(head: HostedHead): void {
     if (this.#retired.has(head)) return;
     head.isReady = true;
-    this.loader.preload(head.origins);
+    this.loader.preloadNewestFirst(head.origins);
   }
 
   #raiseFloor(floorMs: number): void {
