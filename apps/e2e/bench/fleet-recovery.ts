@@ -62,8 +62,8 @@ async function findWarmCpu(broker: ChildApp): Promise<number> {
 async function measureRestart(fleet: RunningFleet, before: FleetService): Promise<void> {
   const { cluster } = fleet;
   const index = cluster.brokers.length - 1;
+  await cluster.brokers[index]?.kill();
   const after = await observeService(fleet, async () => {
-    await cluster.brokers[index]?.kill();
     const broker = await cluster.restart(index);
     print('CPU from a start until warm', await findWarmCpu(broker), 's');
     print('anonymous memory after a restart', anonymousMibOf(broker.pid), 'MiB');

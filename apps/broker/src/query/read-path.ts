@@ -173,8 +173,8 @@ export class ReadPath {
 function openWarmUp({ process, partitions, progress, clock }: ReadPathOptions, thread: QueryThread): WarmUp {
   const warmUp = new WarmUp({
     thread,
-    hasCaughtUp: () =>
-      [...partitions.local.values()].every((one) => one.hasCaughtUp || one.failed !== undefined),
+    listReplaying: () =>
+      [...partitions.local.values()].flatMap((one) => (one.hasCaughtUp || one.failed ? [] : [one.leader])),
     isSlow: () => progress.isSlow,
     clock,
     signal: process.lifecycle.signal,

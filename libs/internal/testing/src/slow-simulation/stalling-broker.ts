@@ -85,6 +85,7 @@ export class StallingBroker {
     this.node.start();
     others.know(new Map(members.map((member) => [member.id, member])), members.length + 1);
     others.setConditionSource(() => ({ ...monitor.condition }) as never);
+    monitor.isCold = () => false;
     others.watch(() => undefined);
     others.announceStart();
     void monitor.run();

@@ -4,8 +4,8 @@ import type { QueryThread } from './query-thread.ts';
 
 export interface WarmUpOptions {
   readonly thread: Pick<QueryThread, 'loadHead'>;
-  /** Whether the replicas have applied their logs. */
-  readonly hasCaughtUp: () => boolean;
+  /** Returns the leader of each replica that still applies its log, or 0 if it knows none. */
+  readonly listReplaying: () => readonly number[];
   /** Whether this broker is far slower than its peers. */
   readonly isSlow: () => boolean;
   readonly clock: Clock;
@@ -13,6 +13,8 @@ export interface WarmUpOptions {
 }
 
 const POLL_MS = 50;
+/** A partition without a quorum must not keep the broker cold. */
+const LEADERLESS_MS = 10_000;
 /** A slow broker is also slow to decline, so its callers return less often. */
 const RETRY_AFTER_MS = { cold: 500, slow: 10_000 };
 
@@ -44,8 +46,10 @@ export class WarmUp {
   }
 
   async #run(loadsHead: boolean): Promise<void> {
-    const { thread, hasCaughtUp, clock, signal } = this.options;
-    while (!hasCaughtUp() && !signal.aborted) await sleep(clock, POLL_MS, signal);
+    const { thread, listReplaying, clock, signal } = this.options;
+    const leaderlessUntilMs = clock.monotonicMs() + LEADERLESS_MS;
+    const isAwaited = (leader: number): boolean => leader !== 0 || clock.monotonicMs() < leaderlessUntilMs;
+    while (listReplaying().some(isAwaited) && !signal.aborted) await sleep(clock, POLL_MS, signal);
     this.coldness = 'loading its recent samples';
     if (loadsHead) await thread.loadHead();
     this.coldness = undefined;

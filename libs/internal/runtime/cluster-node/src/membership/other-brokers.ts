@@ -138,6 +138,11 @@ export class OtherBrokers {
     return new Map(entries);
   }
 
+  /** The other brokers that have reported that they are cold. */
+  get cold(): NodeId[] {
+    return [...this.#others].flatMap(([node, { condition }]) => (condition?.isCold === true ? [node] : []));
+  }
+
   conditionOf(node: NodeId): BrokerCondition | undefined {
     return this.#others.get(node)?.condition;
   }

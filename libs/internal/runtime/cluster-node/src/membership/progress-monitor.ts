@@ -17,7 +17,7 @@ import type { OtherBrokers } from './other-brokers.ts';
 export interface ProgressMonitorOptions {
   readonly nodeId: NodeId;
   readonly raft: { readonly silentMs: number };
-  readonly others: Pick<OtherBrokers, 'hasStarted' | 'started' | 'conditionOf'>;
+  readonly others: Pick<OtherBrokers, 'hasStarted' | 'started' | 'conditionOf' | 'cold'>;
   /** `probe` resolves when the main thread of a broker has responded on its gRPC port. */
   readonly peers: Pick<Peers, 'probe'>;
   readonly raftSilences: () => PeerSilences;
@@ -62,9 +62,9 @@ export class ProgressMonitor {
     return this.slowResourceOf(this.options.nodeId) !== undefined;
   }
 
-  /** The brokers that must get neither a vote nor leadership for now. */
+  /** The brokers that must get neither a vote nor leadership for now. A cold one may still apply its log. */
   get unfit(): readonly NodeId[] {
-    return this.#brokers.unfit;
+    return [...this.#brokers.unfit, ...this.options.others.cold];
   }
 
   slowResourceOf(node: NodeId): SlowResource | undefined {

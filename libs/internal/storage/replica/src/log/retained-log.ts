@@ -35,6 +35,8 @@ const READ_BACK_BYTES = 1024 * 1024;
 
 /** A subscriber usually resumes within this time. */
 export const RECENT_MS = 60_000;
+/** A burst, such as the buffers of a returning fleet, would leave its peak in the allocator for good. */
+const RECENT_BYTES_MAX = 2 * 1024 * 1024;
 /** After a query of older entries, the unflushed entries stay cached for this long. */
 const QUERIED_MS = 10 * 60_000;
 
@@ -51,7 +53,7 @@ export class RetainedLog {
   readonly #cached = new Map<number, { readonly entry: RetainedEntry; readonly bytes: number }>();
   /** All entries from this index onwards are cached. */
   #cachedFrom: number;
-  /** The first entry of the last RECENT_MS. */
+  /** The first entry within RECENT_MS and RECENT_BYTES_MAX. */
   #recentFrom = 0;
   #isQueried = false;
   #queriedMs = -Infinity;
@@ -112,7 +114,9 @@ export class RetainedLog {
   uncacheFlushed(index: number, nowMs: number): void {
     if (this.#isQueried) this.#queriedMs = nowMs;
     this.#isQueried = false;
-    this.#recentFrom = this.ledger.since(nowMs - RECENT_MS) ?? this.state.appliedIndex + 1;
+    const { ledger, state } = this;
+    const byAge = ledger.since(nowMs - RECENT_MS) ?? state.appliedIndex + 1;
+    this.#recentFrom = Math.max(byAge, ledger.newest(RECENT_BYTES_MAX) ?? state.appliedIndex);
     const keepsUnflushed = nowMs - this.#queriedMs < QUERIED_MS;
     this.#uncacheBefore(keepsUnflushed ? Math.min(index + 1, this.#recentFrom) : this.#recentFrom);
   }
