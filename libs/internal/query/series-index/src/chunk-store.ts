@@ -248,7 +248,7 @@ export class ChunkStore {
     const window = this.#windows.get(number) ?? { blocks: [], used: 0 };
     const { blocks } = window;
     if (window.used + count <= (blocks.at(-1)?.byteLength ?? 0)) return window;
-    const size = 1 << Math.min(BLOCK_BITS, FIRST_BLOCK_BITS + blocks.length);
+    const size = Math.max(count, 1 << Math.min(BLOCK_BITS, FIRST_BLOCK_BITS + blocks.length));
     blocks.push(new DataView(new ArrayBuffer(size)));
     window.used = 0;
     this.bytes += size;

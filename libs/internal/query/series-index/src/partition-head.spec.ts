@@ -131,6 +131,20 @@ test('two hours of rows at one second take less than 0.45 bytes per constant sam
   expect(head.bytes / ids.length / 7_200).toBeLessThan(0.45);
 });
 
+test.each(['loaded', 'appended'])(
+  'a window may begin with a long chunk of %s incompressible values',
+  (how) => {
+    const { head, origin } = headWithOrigin();
+    const ids = [head.intern(origin, { name: 'a' })];
+    const values = Float64Array.from({ length: 300 }, (_, i) => Math.sin(i) * 10 ** (i % 30));
+    const timestamps = values.map((_, i) => START_MS + 1_000 * i);
+    if (how === 'loaded') head.load(ids[0]!, { timestamps, values });
+    else timestamps.forEach((timeMs, i) => head.appendRow(ids, timeMs, values, i));
+    const samples = head.read(ids[0]!, { startMs: 0, endMs: Infinity }, new SampleBuffer());
+    expect(samples).toEqual({ timestamps, values });
+  },
+);
+
 test.each([1, 32, 33, 100])('loads of earlier samples join %i appended samples', (appended) => {
   const { head, origin } = headWithOrigin();
   const id = head.intern(origin, { name: 'a' });

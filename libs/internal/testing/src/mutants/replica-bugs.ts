@@ -59,11 +59,11 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'One replica treats as a duplicate a report that another accepts.',
     {
       file: APPLIED_LOG,
-      find: 'const applied = state.apply(index, data);',
-      replace: `const { clock, target } = this.options as ReplicaOptions;
+      find: 'const applied = state.apply(',
+      replace: `const { target } = this.options as ReplicaOptions;
       const old = this.retained.ledger.since(clock.nowMs() - 120_000) ?? 0;
       state.firstIndex = Math.max(state.firstIndex, Math.min(old, state.trimMax(target.id)));
-      const applied = state.apply(index, data);`,
+      const applied = state.apply(`,
     },
   ),
   bug(
