@@ -2,9 +2,8 @@
  * Three brokers under a fleet: their memory, the cost of a restart, and the service beside a slow broker.
  * docs/benchmarks.md has the method.
  */
-import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -32,8 +31,6 @@ const { values: options, positionals } = parseArgs({
 });
 /** Longer than the recovery of a slow broker, and the hold-down of leaders. */
 const RETURN_MS = 180_000;
-const SATURATION_MS = 300_000;
-const BURNERS_PER_CORE = 2;
 /** A head is loaded when it has not grown by this part for some seconds. New reports add less. */
 const LOADED = { growth: 0.02, seconds: 8 };
 
@@ -80,7 +77,7 @@ async function measureFault(fleet: RunningFleet, name: string): Promise<void> {
   const { brokers } = fleet.cluster;
   const fault = SLOW_FAULTS[name];
   if (fault === undefined)
-    throw new Error(`unknown part ${name}: expected restart, saturation or one of the slow faults`);
+    throw new Error(`unknown part ${name}: expected restart or one of the slow faults`);
   const view = await clusterAt(brokers[0] as ChildApp);
   const victim = brokers.find((broker) => memberAt(view, broker).id === view.leader) as ChildApp;
   const service = await observeService(fleet, async () => {
@@ -93,36 +90,6 @@ async function measureFault(fleet: RunningFleet, name: string): Promise<void> {
   const leadsAgain = async (): Promise<boolean> =>
     (await clusterAt(victim)).partitions.every(({ leader, wanted }) => leader === wanted[0]);
   await until('the return of the leaders', leadsAgain, { timeoutMs: RETURN_MS });
-}
-
-/** Counts the changes of leaders while busy loops take all cores. */
-async function measureSaturation(fleet: RunningFleet): Promise<void> {
-  const burners = Array.from({ length: BURNERS_PER_CORE * availableParallelism() }, () =>
-    spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }),
-  );
-  const readLeaders = async (): Promise<(string | undefined)[]> => {
-    const { leader, partitions } = await clusterAt(fleet.cluster.brokers[0] as ChildApp);
-    return [leader, ...partitions.map((partition) => partition.leader)];
-  };
-  let changes = 0;
-  const count = async (): Promise<void> => {
-    let known = await readLeaders();
-    for (const endMs = performance.now() + SATURATION_MS; performance.now() < endMs; await delay(500)) {
-      const leaders = (await readLeaders()).map((leader, i) => leader ?? known[i]);
-      changes += leaders.filter((leader, i) => leader !== known[i]).length;
-      known = leaders;
-    }
-  };
-  const service = await observeService(fleet, count).finally(() =>
-    burners.forEach((burner) => burner.kill()),
-  );
-  printService('saturation', service);
-  print('saturation: changes of leaders', changes, 'changes');
-}
-
-function measure(fleet: RunningFleet, part: string, before: FleetService): Promise<void> {
-  if (part === 'restart') return measureRestart(fleet, before);
-  return part === 'saturation' ? measureSaturation(fleet) : measureFault(fleet, part);
 }
 
 const parts = positionals.length > 0 ? positionals : ['restart', ...Object.keys(SLOW_FAULTS)];
@@ -149,7 +116,8 @@ try {
   printService('steady', before);
   const mibs = brokers.map(({ pid }) => Math.round(anonymousMibOf(pid)));
   print('anonymous memory of a broker', mibs.reduce((sum, mib) => sum + mib) / mibs.length, 'MiB', { mibs });
-  for (const part of parts) await measure(fleet, part, before);
+  for (const part of parts)
+    await (part === 'restart' ? measureRestart(fleet, before) : measureFault(fleet, part));
   console.error(
     `fleet-recovery: the brokers are ${brokers.map(({ pid, http }) => `${pid} ${http}`).join(', ')}`,
   );
