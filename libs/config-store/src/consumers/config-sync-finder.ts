@@ -52,7 +52,8 @@ export class ConfigSyncFinder {
       const registered = (found?.instances ?? []).filter(({ meta }) => Number(meta['grpcPort']) > 0);
       const live = registered.filter(({ status }) => status !== 'critical');
       const instances = (live.length > 0 ? live : registered).slice(0, INSTANCES_MAX).map(toInstance);
-      this.#saved.update(instances.map(({ url, grpc }) => `${url} ${grpc}`));
+      // Consul drops the registrations of a server that has vanished, until their processes register again.
+      if (instances.length > 0) this.#saved.update(instances.map(({ url, grpc }) => `${url} ${grpc}`));
       return instances;
     } catch (error) {
       if (toFault(error).code === 'permission_denied' || this.#saved.current.length === 0) throw error;

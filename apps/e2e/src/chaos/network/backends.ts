@@ -13,6 +13,11 @@ const SENTINEL_DOWN_AFTER_MS = 5_000;
 const SENTINEL_FAILOVER_TIMEOUT_MS = 10_000;
 const READY_WITHIN_MS = 120_000;
 
+interface AutopilotHealth {
+  readonly FailureTolerance: number;
+  readonly Servers: readonly { readonly Name: string; readonly Leader: boolean }[];
+}
+
 export class Backends {
   readonly #lan: Lan;
   readonly #secret = randomUUID();
@@ -89,6 +94,22 @@ export class Backends {
       counts.push((await Promise.all(lists)).flat().length);
     }
     return CONSUL_SERVERS[counts.indexOf(Math.max(...counts))] as Machine;
+  }
+
+  /** Waits until Consul can lose a server. It takes the vote from a server that has vanished for a while. */
+  async findConsulLeader(): Promise<Machine> {
+    const url = `https://${this.#lan.endpointOf(CONSUL_SERVERS[0], PORTS.consul)}/v1/operator/autopilot/health`;
+    const options = ['-sS', '--cacert', this.#certificate, '-H', `X-Consul-Token: ${this.#secret}`];
+    let leader: Machine | undefined;
+    await eventually('three Consul voters', READY_WITHIN_MS, async () => {
+      const health = JSON.parse(await this.#lan.run('client', 'curl', ...options, url)) as AutopilotHealth;
+      assert.equal(health.FailureTolerance, 1);
+      leader = CONSUL_SERVERS.find((machine) =>
+        health.Servers.some((one) => one.Leader && one.Name === machine),
+      );
+      assert(leader !== undefined, 'Consul names no leader');
+    });
+    return leader as Machine;
   }
 
   #querySentinel(machine: Machine, command: string): Promise<string> {

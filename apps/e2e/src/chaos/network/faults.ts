@@ -110,8 +110,15 @@ export async function unplugRedisPrimary(measurement: Measurement): Promise<void
 }
 
 export async function unplugConsulServer(measurement: Measurement): Promise<void> {
-  const { backends, filter } = measurement.site;
-  await filter.cut([await backends.findBusiestConsul()], MACHINES);
+  await unplugConsul(measurement, await measurement.site.backends.findBusiestConsul());
+}
+
+export async function unplugConsulLeader(measurement: Measurement): Promise<void> {
+  await unplugConsul(measurement, await measurement.site.backends.findConsulLeader());
+}
+
+async function unplugConsul(measurement: Measurement, machine: (typeof MACHINES)[number]): Promise<void> {
+  await measurement.site.filter.cut([machine], MACHINES);
   await Promise.all([measurement.attempt(() => expectConfiguration(measurement)), holdDrops(measurement)]);
 }
 

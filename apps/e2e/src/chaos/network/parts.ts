@@ -38,6 +38,7 @@ export const PARTS: readonly Part[] = [
   { name: 'unplugged-agent', inject: faults.unplugAgent, startsAnywhere: true },
   { name: 'redis-primary', inject: faults.unplugRedisPrimary, startsAnywhere: true, needsBackends: true },
   { name: 'consul-server', inject: faults.unplugConsulServer, startsAnywhere: true, needsBackends: true },
+  { name: 'consul-leader', inject: faults.unplugConsulLeader, startsAnywhere: true, needsBackends: true },
   { name: 'firewall-restart', inject: faults.restartFirewall, startsAnywhere: true, isRepeated: true },
   { name: 'idle-firewall', inject: faults.expireIdleConnections, startsAnywhere: true },
   { name: 'mtu', inject: faults.lowerMtu, startsAnywhere: true },

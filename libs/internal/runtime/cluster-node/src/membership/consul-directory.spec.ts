@@ -161,3 +161,15 @@ test('a restarted broker knows its peers before Consul responds', async () => {
   await first.close();
   expect(open(undefined, storage).addresses).toEqual([peer.addresses.cluster]);
 });
+
+test('without a registration, a cluster of Consul is never named as config-sync', async () => {
+  const format = (host: string, port: number) => `${host}:${port}`;
+  const lastKnown = [{ url: 'http://sync:7201' }];
+  expect(await open().findConfigSync(format, lastKnown)).toBe(new URL(served.url).host);
+  const health = () => ({ status: 'critical', output: 'starting' }) as const;
+  const consul = { url: `${served.url},http://127.0.0.1:1` };
+  const directory = new ConsulDirectory({ consul, health, logger: new MemoryLogger() });
+  directories.push(directory);
+  expect(await directory.findConfigSync(format, lastKnown)).toBe('sync:7201');
+  expect(await directory.findConfigSync(format)).toBeUndefined();
+});

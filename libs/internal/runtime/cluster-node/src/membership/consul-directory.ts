@@ -145,9 +145,10 @@ export class ConsulDirectory {
   }
 
   /**
-   * Returns the `host:port` of a registered config-sync. Falls back to Consul's own address, which is correct
-   * when config-sync embeds Consul.
-   * @param lastKnown the instances to use while Consul fails.
+   * Returns the `host:port` of a registered config-sync. With a single Consul address, it falls back to that
+   * address, which is correct when config-sync embeds Consul.
+   * @param lastKnown the instances to use while Consul fails, or a cluster of Consul has lost the
+   * registration.
    */
   async findConfigSync(
     formatHostPort: (host: string, port: number) => string,
@@ -158,9 +159,10 @@ export class ConsulDirectory {
       .catch(() => undefined);
     const instance = found?.instances.find(({ status }) => status !== 'critical') ?? found?.instances[0];
     if (instance !== undefined) return formatHostPort(instance.address, instance.port);
-    const [consulUrl = ''] = this.options.consul.url.split(',');
-    const known = found === undefined ? lastKnown[0] : undefined;
-    const url = known?.url ?? consulUrl;
+    const consulUrl = this.options.consul.url;
+    const mayBeEmbedded = !consulUrl.includes(',');
+    const known = found === undefined || !mayBeEmbedded ? lastKnown[0] : undefined;
+    const url = known?.url ?? (mayBeEmbedded ? consulUrl : '');
     return URL.canParse(url) ? new URL(url).host : undefined;
   }
 
