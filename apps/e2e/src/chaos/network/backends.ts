@@ -98,7 +98,8 @@ export class Backends {
 
   /** Waits until Consul can lose a server. It takes the vote from a server that has vanished for a while. */
   async findConsulLeader(): Promise<Machine> {
-    const url = `https://${this.#lan.endpointOf(CONSUL_SERVERS[0], PORTS.consul)}/v1/operator/autopilot/health`;
+    const endpoint = this.#lan.endpointOf(CONSUL_SERVERS[0], PORTS.consul);
+    const url = `https://${endpoint}/v1/operator/autopilot/health`;
     const options = ['-sS', '--cacert', this.#certificate, '-H', `X-Consul-Token: ${this.#secret}`];
     let leader: Machine | undefined;
     await eventually('three Consul voters', READY_WITHIN_MS, async () => {
