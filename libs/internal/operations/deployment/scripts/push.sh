@@ -1,9 +1,15 @@
 #!/bin/bash
 # Copies each machine's folder over SSH and runs its install.sh, one machine at a time. It stops at the first
 # failure, so that a bad change reaches only one broker. Then it waits until all processes are ready.
+# With --warm, it continues after a restarted broker only when that broker has loaded its recent samples.
 #
-# usage: bash push.sh [MACHINE...]
+# usage: bash push.sh [--warm] [MACHINE...]
 set -euo pipefail
+warm=
+if [[ ${1:-} == --warm ]]; then
+  warm=$1
+  shift
+fi
 cd "$(dirname "$0")"
 
 fail() {
@@ -37,7 +43,7 @@ for app in broker ''; do
     read -r name target <<< "$machine"
     [[ -d machines/$name/$app ]] || continue
     echo "== $name"
-    tar -cf - -C "machines/$name" . | ssh "$target" "$install $app" ||
+    tar -cf - -C "machines/$name" . | ssh "$target" "$install $warm $app" ||
       fail "the installation on $name failed; correct the cause, and run this script again"
   done
 done
