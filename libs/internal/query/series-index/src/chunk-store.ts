@@ -131,12 +131,24 @@ export class ChunkStore {
     if (this.#windowOf(newest) === undefined) return earlier;
     let oldest = newest;
     while (this.#windowOf(this.previousOf(oldest)) !== undefined) oldest = this.previousOf(oldest);
-    blockOf(this.#windowOf(oldest) as Window, oldest).setFloat64(
-      positionOf(oldest) + CHUNK.previous,
-      earlier,
-      true,
-    );
+    this.link(oldest, earlier);
     return newest;
+  }
+
+  link(address: number, previous: number): void {
+    const block = blockOf(this.#windowOf(address) as Window, address);
+    block.setFloat64(positionOf(address) + CHUNK.previous, previous, true);
+  }
+
+  /** Returns the successor of the oldest chunk that ends at or after `timeMs`, or {@link NO_CHUNK}. */
+  findAfter(newest: number, timeMs: number): number {
+    let later = NO_CHUNK;
+    let found = NO_CHUNK;
+    for (let chunk = newest; this.lastStampOf(chunk) >= timeMs; chunk = this.previousOf(chunk)) {
+      later = found;
+      found = chunk;
+    }
+    return later;
   }
 
   /**

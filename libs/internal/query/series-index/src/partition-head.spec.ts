@@ -203,3 +203,59 @@ test.each(SEEDS)(
     }
   },
 );
+
+test.each(SEEDS)('loads and restores of any earlier part equal a map (seed %i)', (seed) => {
+  const { below, pick } = picker(seed);
+  const { head, origin } = headWithOrigin();
+  const ids = ['a', 'b'].map((name) => head.intern(origin, { name }));
+  const byTimes = ids.map(() => new Map<number, number>());
+  const buffer = new SampleBuffer();
+  const entriesOf = (id: number) =>
+    [...byTimes[id]!].filter(([timeMs]) => timeMs >= head.floorMs).toSorted(([a], [b]) => a - b);
+  let nowMs = START_MS;
+  for (let step = 0; step < 300; step++) {
+    for (let rows = pick([0, 1, 40, 300]); rows > 0; rows--) {
+      nowMs += 1_000;
+      head.appendRow(ids, nowMs, Float64Array.of(rows, step), 0);
+      for (const id of ids) byTimes[id]!.set(nowMs, [rows, step][id]!);
+    }
+    head.evictBefore((Math.floor(nowMs / WINDOW_MS) - 2) * WINDOW_MS);
+    const id = below(2);
+    const endMs = nowMs - pick([0, 1_000 * below(40), 1_000 * below(1_500)]);
+    const stored = new Map(entriesOf(id).filter(([timeMs]) => timeMs <= endMs));
+    const fromMs = endMs - 500 * pick([below(10), below(600), below(4_000)]);
+    for (let i = pick([0, 1, 300]), timeMs = fromMs; i > 0 && timeMs <= endMs; i--, timeMs += 500) {
+      if (step % 3 === 0) stored.delete(timeMs);
+      else stored.set(timeMs, below(9));
+    }
+    const sorted = [...stored].toSorted(([a], [b]) => a - b);
+    const samples = {
+      timestamps: Float64Array.from(sorted, ([timeMs]) => timeMs),
+      values: Float64Array.from(sorted, ([, value]) => value),
+    };
+    if (below(2) === 0) head.load(id, samples, buffer);
+    else {
+      head.restore(id, samples, endMs, buffer);
+      byTimes[id] = new Map(entriesOf(id).filter(([timeMs]) => timeMs > endMs));
+    }
+    for (const [timeMs, value] of stored) byTimes[id]!.set(timeMs, value);
+    for (const one of ids) {
+      const read = head.read(one, { startMs: 0, endMs: Infinity }, buffer);
+      const actual = Array.from(read?.timestamps ?? [], (timeMs, i) => [timeMs, read?.values[i]]);
+      expect(actual.join(' '), `step ${step}`).toBe(entriesOf(one).join(' '));
+    }
+  }
+});
+
+test.each([10, 7_190])('a late sample in row %i of two hours rewrites only its chunk', (late) => {
+  const { head, origin } = headWithOrigin();
+  const ids = Array.from({ length: 100 }, (_, i) => head.intern(origin, { name: `m${i}` }));
+  const values = Float64Array.from({ length: 7_200 }, (_, row) => Math.sin(row));
+  const timestamps = values.map((_, row) => START_MS + 1_000 * row);
+  for (const [row, timeMs] of timestamps.entries())
+    if (row !== late) head.appendRow(ids, timeMs, new Float64Array(ids.length).fill(values[row]!), 0);
+  const { bytes } = head;
+  for (const id of ids) head.restore(id, { timestamps, values }, timestamps.at(-1)!, new SampleBuffer());
+  expect(head.bytes / bytes).toBeLessThan(1.05);
+  expect(head.read(7, { startMs: 0, endMs: Infinity }, new SampleBuffer())).toEqual({ timestamps, values });
+});

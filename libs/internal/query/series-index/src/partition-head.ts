@@ -8,15 +8,10 @@
 import type { Labels } from '@ringwatch/promql';
 import { mergeSeries } from '@ringwatch/samples';
 import { LabelIndex } from './label-index.ts';
-import { SampleBuffer, type Samples } from './sample-buffer.ts';
+import { SampleBuffer, type Samples, type TimeSpan } from './sample-buffer.ts';
+import { findDifference } from './sample-difference.ts';
 import { SampleStore } from './sample-store.ts';
 import { withCapacity } from './with-capacity.ts';
-
-/** Whole Unix milliseconds, both inclusive. */
-export interface TimeSpan {
-  readonly startMs: number;
-  readonly endMs: number;
-}
 
 /** The times of the samples that the head has seen, and the time up to which it may have missed some. */
 const TIMES = { firstMs: 0, lastMs: 1, unseenUntilMs: 2, width: 3 } as const;
@@ -142,37 +137,16 @@ export class PartitionHead<T extends Origin = Origin> {
 
   /** Merges samples that were read from storage. They win over the head's own values. */
   load(id: number, stored: Samples, buffer = new SampleBuffer()): void {
-    const { timestamps } = stored;
-    if (timestamps.length === 0) return;
-    this.observe(id, timestamps[0] as number);
-    const endMs = timestamps.at(-1) as number;
-    this.observe(id, endMs);
-    const overlap = this.read(id, { startMs: -Infinity, endMs }, buffer);
-    if (overlap === undefined) return this.#samples?.prepend(id, stored);
-    if (startsWith(overlap, stored)) return;
-    const own = this.read(id, { startMs: -Infinity, endMs: Infinity }, buffer) as Samples;
-    this.#samples?.replace(id, mergeSeries([stored, own].map((part) => ({ ...part, key: '' }))));
+    const endMs = stored.timestamps.at(-1);
+    if (endMs === undefined) return;
+    const own = this.read(id, { startMs: -Infinity, endMs }, buffer);
+    if (own === undefined || findDifference(own, stored) === undefined) return this.#replace(id, own, stored);
+    this.#replace(id, own, mergeSeries([stored, own].map((part) => ({ ...part, key: '' }))));
   }
 
-  /** Removes the samples of a series before `endMs`, except for those at the ascending times `kept`. */
-  retain(id: number, endMs: number, kept: Float64Array, buffer: SampleBuffer): void {
-    const startMs = this.floorMs;
-    const earlier = this.read(id, { startMs, endMs: endMs - 1 }, buffer);
-    if (earlier === undefined) return;
-    const removed = new Set<number>();
-    let next = 0;
-    for (const [i, timeMs] of earlier.timestamps.entries()) {
-      while ((kept[next] ?? Infinity) < timeMs) next++;
-      if (kept[next] !== timeMs) removed.add(i);
-    }
-    if (removed.size === 0) return;
-    const { timestamps, values, stale } = this.read(id, { startMs, endMs: Infinity }, buffer) as Samples;
-    const stays = (_: number, i: number): boolean => !removed.has(i);
-    this.#samples?.replace(id, {
-      timestamps: timestamps.filter(stays),
-      values: values.filter(stays),
-      stale: stale?.filter(stays),
-    });
+  /** Makes the samples that were read from storage the only samples of a series up to `endMs`. */
+  restore(id: number, stored: Samples, endMs: number, buffer: SampleBuffer): void {
+    this.#replace(id, this.read(id, { startMs: -Infinity, endMs }, buffer), stored);
   }
 
   /** @param instantMs only the newest of the samples up to this time is returned. */
@@ -245,6 +219,18 @@ export class PartitionHead<T extends Origin = Origin> {
     this.#samples = undefined;
   }
 
+  /** @param own the oldest samples of the series. Its other samples are later than `wanted`. */
+  #replace(id: number, own: Samples | undefined, wanted: Samples): void {
+    const { timestamps } = wanted;
+    if (timestamps.length > 0) {
+      this.observe(id, timestamps[0] as number);
+      this.observe(id, timestamps.at(-1) as number);
+      if (own === undefined) this.#samples?.prepend(id, wanted);
+    }
+    const difference = own && findDifference(own, wanted);
+    if (difference !== undefined) this.#samples?.splice(id, difference.span, difference.samples);
+  }
+
   /** The sample store reports the last row of a block only when it closes the block. */
   #lastMsOf(id: number): number {
     return Math.max(
@@ -252,15 +238,4 @@ export class PartitionHead<T extends Origin = Origin> {
       this.#samples?.lastMsOf(id) ?? -Infinity,
     );
   }
-}
-
-function startsWith(whole: Samples, part: Samples): boolean {
-  for (let i = 0; i < part.values.length; i++) {
-    const isEqual =
-      whole.timestamps[i] === part.timestamps[i] &&
-      Object.is(whole.values[i], part.values[i]) &&
-      (whole.stale?.[i] ?? 0) === (part.stale?.[i] ?? 0);
-    if (!isEqual) return false;
-  }
-  return true;
 }

@@ -4,6 +4,12 @@ import { withCapacity } from './with-capacity.ts';
 
 export type Samples = Omit<Series, 'labels'>;
 
+/** Whole Unix milliseconds, both inclusive. */
+export interface TimeSpan {
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
 /** V8 keeps a typed array of this length on its heap, where it costs less than a view of a slab. */
 const INLINE_CELLS_MAX = 8;
 /** A loop copies this many cells faster than `set` does. */
@@ -40,6 +46,19 @@ export class SampleList {
     if (this.length + count <= this.stamps.length) return;
     this.stamps = withCapacity(this.stamps, this.length + count);
     this.values = withCapacity(this.values, this.length + count);
+  }
+
+  /** Replaces the samples with from <= position < to. */
+  splice(from: number, to: number, { timestamps, values, stale }: Samples): void {
+    this.reserve(values.length);
+    this.stamps.copyWithin(from + values.length, to, this.length);
+    this.values.copyWithin(from + values.length, to, this.length);
+    this.stamps.set(timestamps, from);
+    this.values.set(values, from);
+    this.length += values.length - (to - from);
+    stale?.forEach((isStale, i) => {
+      this.stamps[from + i] = stampOf(timestamps[i] as number, isStale === 1);
+    });
   }
 
   /** The position of the first sample at or after `timeMs`. */

@@ -4,7 +4,14 @@
  */
 import { CHUNK_SAMPLES_MAX, ChunkStore, NO_CHUNK, OPEN_SAMPLES } from './chunk-store.ts';
 import { RowBlock } from './row-block.ts';
-import { ReadList, SampleList, stampOf, type SampleBuffer, type Samples } from './sample-buffer.ts';
+import {
+  ReadList,
+  SampleList,
+  stampOf,
+  type SampleBuffer,
+  type Samples,
+  type TimeSpan,
+} from './sample-buffer.ts';
 import { SlotStore } from './slot-store.ts';
 import { withCapacity } from './with-capacity.ts';
 
@@ -89,11 +96,21 @@ export class SampleStore {
     return true;
   }
 
-  /** Replaces all samples of a series. */
-  replace(id: number, samples: Samples): void {
-    this.#closeBlockOf(id);
-    listSamples(samples);
-    this.#rewrite(id, NO_CHUNK);
+  /** Replaces the samples of a series in a span. It rewrites only the chunks that reach into the span. */
+  splice(id: number, { startMs, endMs }: TimeSpan, samples: Samples): void {
+    const chunks = this.#chunks;
+    const later = chunks.findAfter(this.#newestChunks[id] as number, endMs);
+    const isAtEnd = later === NO_CHUNK;
+    if (isAtEnd) this.#closeBlockOf(id);
+    const last = isAtEnd ? (this.#newestChunks[id] as number) : chunks.previousOf(later);
+    let kept = last;
+    while (chunks.lastStampOf(kept) >= startMs) kept = chunks.previousOf(kept);
+    list.length = 0;
+    chunks.list(last, startMs, -Infinity, Infinity, list);
+    if (isAtEnd) this.#slots.list(id, -Infinity, list);
+    list.splice(list.search(startMs), list.search(endMs + 1), samples);
+    if (isAtEnd) this.#rewrite(id, kept);
+    else chunks.link(later, this.#writeListed(kept, list.search(this.floorMs), list.length));
   }
 
   /** Adds samples that are older than all samples of the series, without rewriting those. */
@@ -184,7 +201,7 @@ export class SampleStore {
     const first = list.search(this.floorMs);
     const open = first + Math.trunc((list.length - first - 1) / OPEN_SAMPLES) * OPEN_SAMPLES;
     this.#newestChunks[id] = this.#writeListed(kept, first, open);
-    this.#lastsMs[id] = -Infinity;
+    this.#lastsMs[id] = Math.floor(this.#chunks.lastStampOf(this.#newestChunks[id]));
     this.#pushListed(id, open);
   }
 
@@ -197,7 +214,8 @@ export class SampleStore {
   #writeAll(samples: Samples): number {
     const { timestamps, values, stale } = samples;
     if (stale !== undefined) {
-      listSamples(samples);
+      list.length = 0;
+      list.splice(0, 0, samples);
       return this.#writeListed(NO_CHUNK, list.search(this.floorMs), list.length);
     }
     const { first, clocks } = this.#writeClocks(timestamps);
@@ -312,15 +330,4 @@ export class SampleStore {
   #listChunks(id: number, startMs: number, neededMs: number, endMs: number): void {
     this.#chunks.list(this.#newestChunks[id] as number, startMs, neededMs, endMs, readList);
   }
-}
-
-function listSamples({ timestamps, values, stale }: Samples): void {
-  list.length = 0;
-  list.reserve(values.length);
-  list.stamps.set(timestamps);
-  list.values.set(values);
-  list.length = values.length;
-  stale?.forEach((isStale, i) => {
-    list.stamps[i] = stampOf(timestamps[i] as number, isStale === 1);
-  });
 }

@@ -14,7 +14,7 @@ import { UNREPORTED_UP, type HostOrigin } from './host-origin.ts';
 
 const SERIES_WORK = 300;
 const SAMPLE_WORK = 5;
-const NO_TIMES = new Float64Array(0);
+const NO_SAMPLES = { timestamps: new Float64Array(0), values: new Float64Array(0) };
 
 type Column = Omit<KeyedSeries, 'labels'>;
 
@@ -127,15 +127,15 @@ class HostLoad {
     const samples = presentSamples(this.#timestamps, values);
     if (samples.values.length === 0) return;
     const id = this.#currentIds.get(series.key) ?? origin.internReported(parseStoredKey(series.key));
-    if (this.#absent.has(id)) this.#retain(id, samples.timestamps);
-    this.#absent.delete(id);
-    store(load, origin, id, samples);
+    const isFirst = this.#absent.delete(id);
+    if (isFirst) this.#restore(id, samples);
+    else store(load, origin, id, samples);
   }
 
   finish(): void {
     const { load, origin } = this;
     const all = this.#timestamps;
-    for (const id of this.#absent) this.#retain(id, NO_TIMES);
+    for (const id of this.#absent) this.#restore(id, NO_SAMPLES);
     // The last of several reports within one millisecond decides `up`. Both series must keep the same rows.
     const isLast = (_: number, row: number): boolean => all[row] !== all[row + 1];
     const timestamps = all.filter(isLast);
@@ -145,9 +145,10 @@ class HostLoad {
   }
 
   /** An earlier load with a gap may have stored a report that loses its timestamp to a stored report. */
-  #retain(id: number, kept: Float64Array): void {
+  #restore(id: number, samples: Samples): void {
     const { load, origin } = this;
-    origin.head.retain(id, Math.min(origin.completeFromMs, load.span.endMs + 1), kept, load.buffer);
+    const endMs = Math.min(origin.completeFromMs - 1, load.span.endMs);
+    origin.head.restore(id, selectMissing(load, origin, id, samples), endMs, load.buffer);
   }
 }
 
@@ -155,21 +156,22 @@ function workOf({ values }: Column): number {
   return SERIES_WORK + values.length * SAMPLE_WORK;
 }
 
+function store(load: Load, origin: HostOrigin, id: number, samples: Samples): void {
+  origin.head.load(id, selectMissing(load, origin, id, samples), load.buffer);
+}
+
 /** Leaves the complete part of the origin alone, because the scan may turn out to have a gap. */
-function store({ buffer, nowMs }: Load, origin: HostOrigin, id: number, samples: Samples): void {
+function selectMissing({ nowMs }: Load, origin: HostOrigin, id: number, samples: Samples): Samples {
   const { timestamps, values, stale } = samples;
   const count = timestamps.findLastIndex((timeMs) => timeMs < origin.completeFromMs) + 1;
   const end = origin.future?.omit(timestamps, count, nowMs) ?? count;
   for (let row = end; row < count; row++) origin.head.observe(id, timestamps[row] as number);
-  const missing =
-    end === timestamps.length
-      ? samples
-      : {
-          timestamps: timestamps.subarray(0, end),
-          values: values.subarray(0, end),
-          stale: stale?.subarray(0, end),
-        };
-  origin.head.load(id, missing, buffer);
+  if (end === timestamps.length) return samples;
+  return {
+    timestamps: timestamps.subarray(0, end),
+    values: values.subarray(0, end),
+    stale: stale?.subarray(0, end),
+  };
 }
 
 function requestOf({ origins, span }: Load): Omit<ScanRequest, 'content'> {
