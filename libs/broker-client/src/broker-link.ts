@@ -12,15 +12,15 @@
  */
 import { Fault, type Clock } from '@ringwatch/kernel';
 import type { Breaker } from './breaker.ts';
-import { faultOfGrpc, isTransportError } from './grpc-fault.ts';
+import { faultOfGrpc, isTransportError, NO_CONNECTION } from './grpc-fault.ts';
 import type { MonitorConnection, MonitorMethod } from './monitor-connection.ts';
 import { ProbedConnection } from './probed-connection.ts';
 
 export interface Rpc<R> {
   readonly method: MonitorMethod;
   readonly request: object;
-  /** True if the request has the field `mayDecline`. */
-  readonly isDeclinable?: boolean;
+  /** Set if the request has the field `mayDecline`: a trivial request that a broker would decline too. */
+  readonly scout?: object;
   /** Builds the result from the messages of a complete call. */
   readonly result: (messages: readonly unknown[]) => R | Fault;
   /** Whether a result may come from a broker that is cut off from its cluster. */
@@ -43,13 +43,17 @@ const DECLINED = 'declined';
 const TICKS_PER_SILENCE = 6;
 /** A broker that could not serve a call is the last choice for this long. */
 const AVOID_MS = 10_000;
+/** The time between two scouts, unless the broker names another. */
+const SCOUT_EVERY_MS = 500;
+const SCOUT_LIMITS = { timeoutMs: 5_000, silenceMs: 1_500, abandonMs: () => 1_500, signal: undefined };
 
 export class BrokerLink {
   /** The attempts in flight. */
   calls = 0;
   #connection: ProbedConnection;
   #avoidedUntilMs = -Infinity;
-  #declinesUntilMs = -Infinity;
+  /** Set while the broker declines queries, or may return cold. */
+  #scout: { readonly rpc: Rpc<unknown>; dueMs: number } | undefined;
 
   constructor(
     readonly address: string,
@@ -65,7 +69,19 @@ export class BrokerLink {
   }
 
   get isDeclining(): boolean {
-    return this.clock.monotonicMs() < this.#declinesUntilMs;
+    return this.#scout !== undefined;
+  }
+
+  /** Finds out in the background whether the broker still declines, so that no caller waits for it. */
+  scout(): void {
+    const scout = this.#scout;
+    if (scout === undefined || this.clock.monotonicMs() < scout.dueMs || !this.breaker.admit()) return;
+    scout.dueMs = Infinity;
+    void this.attempt(scout.rpc, SCOUT_LIMITS).then((outcome) => {
+      if (this.#scout !== scout) return;
+      if (outcome instanceof Fault && isBrokerFailure(outcome, true)) this.#planScout(scout.rpc, outcome);
+      else this.#scout = undefined;
+    });
   }
 
   avoid(): void {
@@ -82,8 +98,8 @@ export class BrokerLink {
     this.calls++;
     const { outcome, silentMs } = await this.#connection.keepOpenDuring(this.#call(rpc, limits));
     this.calls--;
-    if (isDeclined(outcome))
-      this.#declinesUntilMs = this.clock.monotonicMs() + Math.min(AVOID_MS, outcome.retryAfterMs ?? AVOID_MS);
+    const isGone = outcome instanceof Fault && outcome.reason === NO_CONNECTION;
+    if (rpc.scout !== undefined && (isGone || isDeclined(outcome))) this.#planScout(rpc, outcome);
     if (limits.signal?.aborted === true) this.breaker.release();
     else if (outcome instanceof Fault && isBrokerFailure(outcome, silentMs >= limits.silenceMs))
       this.breaker.fail();
@@ -93,6 +109,12 @@ export class BrokerLink {
 
   close(): void {
     this.#connection.close();
+  }
+
+  #planScout<R>(rpc: Rpc<R>, { retryAfterMs = SCOUT_EVERY_MS }: Fault): void {
+    const request = { ...rpc.scout, mayDecline: true };
+    const dueMs = this.clock.monotonicMs() + Math.min(AVOID_MS, retryAfterMs);
+    this.#scout = { rpc: { ...unary(rpc.method, request), scout: request }, dueMs };
   }
 
   #open(): ProbedConnection {

@@ -34,11 +34,11 @@ class SimulatedBroker implements MonitorConnection {
 
   call(
     method: MonitorMethod,
-    request: { mayDecline?: boolean },
+    request: { mayDecline?: boolean; expression?: string },
     { deadline }: CallOptions,
     observer: CallObserver,
   ): () => void {
-    const isProbe = method === 'getCluster';
+    const isProbe = method === 'getCluster' || request.expression === '1';
     const declines = this.isCold && request.mayDecline === true;
     if (declines) this.declined++;
     else this[isProbe ? 'probes' : 'queries']++;
@@ -336,19 +336,39 @@ test('a pause of a broker does not repeat a test of receivers', async () => {
 });
 
 describe('a cold broker', () => {
+  const NOT_CONNECTED = {
+    details: 'No connection established. Last error: connect ECONNREFUSED. Resolution note:',
+  };
   const ask = (queries: BrokerQueries) => queries.query({ expression: 'up' });
 
-  test('declines once, keeps its breaker closed, and serves again when it is warm', async () => {
+  test('declines one query and the scouts, keeps its breaker closed, and serves again when it is warm', async () => {
     const { queries, run, counts, first, clock } = clusterOf(3);
     first.isCold = true;
     for (let i = 0; i < 9; i++) expect((await run(ask(queries))).outcome).not.toBeInstanceOf(Fault);
-    expect([first.declined, first.queries]).toEqual([1, 0]);
+    expect([first.declined, first.queries]).toEqual([2, 0]);
     expect(Object.values(queries.states)).toEqual(['closed', 'closed', 'closed']);
     first.isCold = false;
     await clock.advance(10_000);
-    for (let i = 0; i < 3; i++) await run(ask(queries));
+    for (let i = 0; i < 4; i++) await run(ask(queries));
     expect(counts()[0]).toBe(1);
   });
+
+  test.each(['has declined', 'was down'])(
+    'that %s delays no query, however late it declines',
+    async (past) => {
+      const { queries, run, first, clock } = clusterOf(3);
+      if (past === 'was down') first.error = Object.assign(grpcError(status.UNAVAILABLE), NOT_CONNECTED);
+      else first.isCold = true;
+      await run(ask(queries));
+      Object.assign(first, { isCold: true, error: undefined, declined: 0, queries: 0 });
+      for (let i = 0; i < 6; i++) {
+        await clock.advance(10_000);
+        first.pausedUntilMs = clock.monotonicMs() + 900;
+        expect((await run(ask(queries))).tookMs).toBe(100);
+      }
+      expect([first.declined, first.queries]).toEqual([6, 0]);
+    },
+  );
 
   test.each([1, 3])('serves if all %i brokers are cold', async (count) => {
     const { queries, run, counts } = clusterOf(count, { isCold: true });

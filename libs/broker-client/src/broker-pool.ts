@@ -17,7 +17,8 @@
  * 8. A broker that is cut off from its peers or its store responds, so its breaker stays closed. It becomes
  *    the last choice for a while instead, or its partial responses would exhaust the retry budget.
  * 9. A cold or slow broker may decline a query while another broker has spare capacity. That is no attempt,
- *    and the broker must serve the query if the others fail.
+ *    and the broker must serve the query if the others fail. It is then the last choice until it accepts a
+ *    trivial query in the background. So is a broker that was down, because it returns cold.
  */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Completeness, Missing } from '@ringwatch/contracts';
@@ -93,6 +94,7 @@ export class BrokerPool {
     const declined = new Set<BrokerLink>();
     this.#refresh();
     this.#budget.request();
+    if (this.#hasSpare(tried)) for (const link of this.#links) link.scout();
     const attemptsMax = triesAllBrokers ? Math.max(ATTEMPTS_MAX, this.#links.length) : ATTEMPTS_MAX;
     let best: R | Fault | undefined;
     let hasGap = false;
@@ -105,7 +107,7 @@ export class BrokerPool {
       const isLast = attempts + 1 === attemptsMax;
       const hasFallback = (): boolean => !isLast && !hasSideEffects && this.#hasHealthyUntried(tried);
       const limits = attemptLimits({ deadlineMs, signal }, endMs - startMs, hasFallback);
-      const mayDecline = rpc.isDeclinable === true && !declined.has(link) && this.#hasSpare(tried);
+      const mayDecline = rpc.scout !== undefined && !declined.has(link) && this.#hasSpare(tried);
       const outcome = await link.attempt(mayDecline ? declinable(rpc) : rpc, limits);
       if (mayDecline && isDeclined(outcome)) {
         declined.add(link);

@@ -19,12 +19,13 @@ const DEFAULTS: QueryRequest = {
   limit: 0,
   lookbackMs: 0,
 };
+const SCOUT = { ...DEFAULTS, expression: '1' };
 
 export function queryRpc(request: Partial<QueryRequest>): Rpc<QueryResult> {
   return {
     method: 'query',
     request: { ...DEFAULTS, ...request },
-    isDeclinable: true,
+    scout: SCOUT,
     result: (messages) => {
       const events = messages as readonly QueryEvent[];
       const end = events.at(-1)?.end;
