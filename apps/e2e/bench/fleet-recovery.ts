@@ -59,8 +59,17 @@ async function findWarmCpu(broker: ChildApp): Promise<number> {
   return grown.cpuSeconds;
 }
 
-async function measureRestart(fleet: RunningFleet, before: FleetService): Promise<void> {
+async function measureSteady(fleet: RunningFleet): Promise<FleetService> {
+  const service = await observeService(fleet, () => delay(1_000 * Number(options['steady-seconds'])));
+  printService('steady', service);
+  const mibs = fleet.cluster.brokers.map(({ pid }) => Math.round(anonymousMibOf(pid)));
+  print('anonymous memory of a broker', mibs.reduce((sum, mib) => sum + mib) / mibs.length, 'MiB', { mibs });
+  return service;
+}
+
+async function measureRestart(fleet: RunningFleet): Promise<void> {
   const { cluster } = fleet;
+  const before = await measureSteady(fleet);
   const index = cluster.brokers.length - 1;
   await cluster.brokers[index]?.kill();
   const after = await observeService(fleet, async () => {
@@ -86,10 +95,14 @@ async function measureFault(fleet: RunningFleet, name: string): Promise<void> {
     await delay(10_000);
   });
   printService(name, service);
-  if (name === parts.at(-1)) return;
-  const leadsAgain = async (): Promise<boolean> =>
-    (await clusterAt(victim)).partitions.every(({ leader, wanted }) => leader === wanted[0]);
-  await until('the return of the leaders', leadsAgain, { timeoutMs: RETURN_MS });
+}
+
+function awaitLeaders({ cluster }: RunningFleet): Promise<void> {
+  const areBack = async (): Promise<boolean> => {
+    const { partitions } = await clusterAt(cluster.brokers[0] as ChildApp);
+    return partitions.every(({ leader, wanted }) => leader === wanted[0]);
+  };
+  return until('the return of the leaders', areBack, { timeoutMs: RETURN_MS });
 }
 
 const parts = positionals.length > 0 ? positionals : ['restart', ...Object.keys(SLOW_FAULTS)];
@@ -112,12 +125,10 @@ try {
       alerts.every(({ state }) => state !== 'firing'),
     ),
   );
-  const before = await observeService(fleet, () => delay(1_000 * Number(options['steady-seconds'])));
-  printService('steady', before);
-  const mibs = brokers.map(({ pid }) => Math.round(anonymousMibOf(pid)));
-  print('anonymous memory of a broker', mibs.reduce((sum, mib) => sum + mib) / mibs.length, 'MiB', { mibs });
-  for (const part of parts)
-    await (part === 'restart' ? measureRestart(fleet, before) : measureFault(fleet, part));
+  for (const part of parts) {
+    await awaitLeaders(fleet);
+    await (part === 'restart' ? measureRestart(fleet) : measureFault(fleet, part));
+  }
   console.error(
     `fleet-recovery: the brokers are ${brokers.map(({ pid, http }) => `${pid} ${http}`).join(', ')}`,
   );
