@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { configSyncConfig } from './config.ts';
 import { startConfigSync } from './start-config-sync.ts';
 
-test('the embedded store lists config-sync once, at the ports of its latest start', async () => {
+test('the embedded store lists config-sync at the ports of its latest start, and a finder remembers them', async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'ringwatch-register-embedded-'));
   onTestFinished(() => rm(dataDir, { recursive: true }));
   const config = configSyncConfig.parse({ httpPort: 0, grpcPort: 0, dataDir });
@@ -20,6 +20,12 @@ test('the embedded store lists config-sync once, at the ports of its latest star
     const finder = new ConfigSyncFinder({ url: http });
     try {
       expect(await finder.find()).toEqual([{ url: http, grpc }]);
+      // Consul does this to the services of a server that has vanished.
+      const services = (await (await fetch(`${http}/v1/agent/services`)).json()) as object;
+      for (const id of start === 0 ? [] : Object.keys(services))
+        await fetch(`${http}/v1/agent/service/deregister/${encodeURIComponent(id)}`, { method: 'PUT' });
+      expect(await finder.find()).toHaveLength(1 - start);
+      expect(await finder.grpcAddresses(undefined)).toEqual([grpc]);
     } finally {
       await finder.close();
       await lifecycle.shutdown('the test is over');

@@ -61,9 +61,11 @@ export class ConfigSyncFinder {
     }
   }
 
-  /** Returns the `given` gRPC addresses, or else those in Consul. */
+  /** Returns the `given` gRPC addresses, or else those in Consul, or else the last known ones. */
   async grpcAddresses(given: readonly string[] | undefined): Promise<readonly string[]> {
-    return given ?? (await this.find()).map(({ grpc }) => grpc);
+    if (given !== undefined) return given;
+    const found = await this.find();
+    return (found.length > 0 ? found : this.lastKnown).map(({ grpc }) => grpc);
   }
 
   async close(): Promise<void> {
