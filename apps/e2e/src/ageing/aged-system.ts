@@ -11,10 +11,13 @@ import { partitionsAt, type PartitionStatus } from '../cluster/partition-status.
 import { scrape } from '../scrape.ts';
 import { appMain } from '../system.ts';
 import { until } from '../until.ts';
+import { BrokerReader } from './broker-reader.ts';
 import type { FleetFeed } from './fleet-feed.ts';
 import type { LeapingClock } from './leaping-clock.ts';
 
 const BROKERS = 3;
+/** The brokers and the gateway. */
+const REPORTERS = BROKERS + 1;
 const FEED_EVERY_MS = 500;
 /**
  * The only setting that is not a default. The delay gives followers real time for their flush, and a leap of
@@ -143,6 +146,14 @@ export class AgedSystem {
 
   async #recover(): Promise<void> {
     await within(RECOVERED_WITHIN_MS, 'the readiness', Promise.all(this.brokers.map(ready)));
+    // A process resends a self-report after 15 s. By then, the next leaps would have made it too old.
+    const expression = `timestamp(ringwatch_self_reports_dropped_total) >= ${this.clock.nowMs() / 1_000}`;
+    await BrokerReader.with(this.brokers[0] as ChildApp, (reader) => {
+      const haveReported = async (): Promise<boolean> =>
+        (await reader.query<{ result: unknown[] }>({ expression })).data.result.length === REPORTERS;
+      const options = { intervalMs: 1_000 };
+      return until('the self-reports after a restart', () => haveReported().catch(() => false), options);
+    });
   }
 
   /** Like any sender, it retries a failed request at the next broker. */
