@@ -24,8 +24,12 @@ export class FreshMetadata {
 
   constructor(private readonly clock: Clock) {}
 
-  /** Omits recently stored descriptions and those with an invalid name, and truncates long texts. */
-  select(metadata: readonly MetricMetadata[]): MetricMetadata[] {
+  /**
+   * Omits recently stored descriptions and those with an invalid name, and truncates long texts.
+   * @param limitedSender a client with a host scope. The leader may omit its descriptions, so they count only
+   * for that client.
+   */
+  select(metadata: readonly MetricMetadata[], limitedSender = ''): MetricMetadata[] {
     const staleMs = this.clock.monotonicMs() - REFRESH_MS;
     return metadata
       .filter(({ name }) => name !== '' && name.length <= NAME_CHARS_MAX && !hasControls(name))
@@ -35,17 +39,18 @@ export class FreshMetadata {
         help: truncate(help, HELP_CHARS_MAX),
         unit: truncate(unit, WORD_CHARS_MAX),
       }))
-      .filter((item) => (this.#storedMs.get(signatureOf(item)) ?? -Infinity) <= staleMs);
+      .filter((item) => (this.#storedMs.get(signatureOf(item, limitedSender)) ?? -Infinity) <= staleMs);
   }
 
-  markStored(metadata: readonly MetricMetadata[]): void {
-    for (const item of metadata) this.#storedMs.set(signatureOf(item), this.clock.monotonicMs());
+  markStored(metadata: readonly MetricMetadata[], limitedSender = ''): void {
+    for (const item of metadata)
+      this.#storedMs.set(signatureOf(item, limitedSender), this.clock.monotonicMs());
   }
 }
 
 /** `join` copies its parts, so the result does not keep a request's text alive. */
-function signatureOf({ name, type, help, unit }: MetricMetadata): string {
-  return [name, type, unit, help].join('\n');
+function signatureOf({ name, type, help, unit }: MetricMetadata, sender: string): string {
+  return [sender, name, type, unit, help].join('\n');
 }
 
 function truncate(text: string, charsMax: number): string {

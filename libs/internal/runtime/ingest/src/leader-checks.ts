@@ -7,6 +7,7 @@ import type { Schema, Selection } from '@ringwatch/metrics';
 import { ReportStatus, type HostRecord, type PartitionState } from '@ringwatch/partition';
 import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import type { ReplicaWriter } from '@ringwatch/replica/internal';
+import { submitOwnMetadata } from './metadata-owners.ts';
 
 /** The bits of a request for checks. */
 export const LeaderCheck = {
@@ -22,6 +23,8 @@ export const LeaderCheck = {
   knownSeries: 16,
   /** Rejects a report of an unknown host, because the client has used its share of the new hosts. */
   hostQuota: 32,
+  /** For samples: omits the metadata that would replace another sender's. */
+  ownMetadata: 64,
 } as const;
 
 /** The statuses of rejected reports, beyond the range of `ReportStatus`. They never appear in a log. */
@@ -52,8 +55,18 @@ export async function submitChecked(
   return { index, statuses: Uint8Array.from(rejected, (status) => status ?? (statuses[next++] as number)) };
 }
 
-/** Submits the samples of the hosts that pass `checks`. A host without samples is only checked. */
+/** Submits the samples and the metadata that pass `checks`. A host without samples is only checked. */
 export async function submitSamplesChecked(
+  leader: Pick<ReplicaWriter, 'state' | 'submitSamples'>,
+  write: SampleWrite,
+  checks: number,
+): Promise<SampleOutcome> {
+  const submit = (admitted: SampleWrite) => submitKnownHosts(leader, admitted, checks);
+  if (write.metadata.length === 0) return submit(write);
+  return submitOwnMetadata(leader.state.metadata, write, (checks & LeaderCheck.ownMetadata) !== 0, submit);
+}
+
+async function submitKnownHosts(
   leader: Pick<ReplicaWriter, 'state' | 'submitSamples'>,
   write: SampleWrite,
   checks: number,

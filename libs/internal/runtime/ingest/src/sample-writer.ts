@@ -66,7 +66,7 @@ export class SampleWriter {
     const progress = { options, refusals, written: 0 };
     const kept = this.#applyDropRules(hosts, progress);
     this.meter?.countSamples(request.batch.size, kept, options.policy);
-    const shares = this.#byPartition(kept, this.#metadata.select(request.metadata));
+    const shares = this.#byPartition(kept, this.#metadata.select(request.metadata, limitedSenderOf(options)));
     // Every submission settles first, so that the fair queue accounts for all work in flight.
     const outcomes = await Promise.allSettled(
       Array.from(shares, ([partition, share]) => this.#writeShare(partition, share, progress)),
@@ -121,10 +121,12 @@ export class SampleWriter {
 
   async #writeShare(partition: number, share: SamplePortion, progress: Progress): Promise<void> {
     const newHostFault = progress.options.policy?.newHostFault;
-    const checks = newHostFault === undefined ? 0 : LeaderCheck.knownHost;
+    const limitedSender = limitedSenderOf(progress.options);
+    const hostCheck = newHostFault === undefined ? 0 : LeaderCheck.knownHost;
+    const checks = hostCheck | (limitedSender === undefined ? 0 : LeaderCheck.ownMetadata);
     for (const portion of splitSamples(share.hosts, share.metadata)) {
       const unknown = await this.#submit(partition, portion, checks, progress);
-      this.#metadata.markStored(portion.metadata);
+      this.#metadata.markStored(portion.metadata, limitedSender);
       const hosts = portion.hosts.filter(({ hostId, size }) => {
         if (!unknown.has(hostId)) return false;
         const fault = newHostFault?.(hostId);
@@ -154,6 +156,11 @@ export class SampleWriter {
     }
     return unknown;
   }
+}
+
+/** Returns the name of a client with a host scope, or undefined for any other client. */
+function limitedSenderOf({ policy }: SampleCheckOptions): string | undefined {
+  return policy?.isInScope === undefined ? undefined : (policy.sender ?? '');
 }
 
 function toPermanent(fault: Fault): Fault {

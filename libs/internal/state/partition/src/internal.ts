@@ -5,6 +5,7 @@ export { hasReports, kindOf, type HostKind } from './host.ts';
 export { gatherSeries } from './samples/gather-series.ts';
 export { KEY_BYTES_MAX } from './samples/key-list.ts';
 export { isMachineKey } from './samples/machine-metrics.ts';
+export { METADATA_MAX } from './samples/metadata-table.ts';
 export type { SampleBlock, SampleGroup } from './samples/sample-block.ts';
 export { SampleEntryWriter, type SampleSlice } from './samples/sample-entry-writer.ts';
 export type { SeriesTable } from './samples/series-table.ts';

@@ -65,7 +65,10 @@ export interface ForwardSamplesRequest {
   readonly partition: number;
   /** Encoded as docs/internals/formats/sample-batch.md describes. */
   readonly batch: Buffer;
-  /** As `Part.checks`. Only bit 2 applies: the samples of an unknown host are refused as "host_unknown". */
+  /**
+   * As `Part.checks`. With bit 2, the samples of an unknown host are refused as "host_unknown". With bit 64,
+   * metadata that would replace another sender's is omitted.
+   */
   readonly checks: number;
   /** The samples are results of rules, and do not make their hosts count as alive. */
   readonly derived: boolean;
