@@ -1,7 +1,7 @@
 import { mkdtempSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { CertificateAuthority, rotateCaKey, writeCertificates } from './authority.ts';
 import { checkCertificates } from './certificate-set.ts';
 
@@ -54,4 +54,23 @@ test('key rotation takes three steps, and certificates renewed between them stay
   expect(() => checkCertificates({ ...before, ca: old.certificate }, Date.now())).toThrow(
     'not issued by a trusted CA',
   );
+});
+
+test.each([
+  ['ten hours ahead', DAY_MS * (10 / 24)],
+  ['in the past', -15 * 365 * DAY_MS],
+  ['almost ten years ago', -3_600 * DAY_MS],
+])('a CA that was created %s is extended once, and keeps its key', async (_name, offsetMs) => {
+  const folder = newFolder();
+  const member = { role: 'broker', name: 'b1' } as const;
+  const createdMs = Date.now() + offsetMs;
+  vi.setSystemTime(createdMs);
+  const earlier = await CertificateAuthority.create(folder, 'prod')
+    .then((authority) => authority.issue(member, 1))
+    .finally(() => vi.useRealTimers());
+  expect(await CertificateAuthority.extend(folder)).toBeDefined();
+  expect(await CertificateAuthority.extend(folder)).toBeUndefined();
+  const later = await (await CertificateAuthority.open(folder)).issue(member);
+  expect(checkCertificates(later, Date.now()).member.name).toBe('b1');
+  expect(checkCertificates({ ...earlier, ca: later.ca }, createdMs).member.name).toBe('b1');
 });

@@ -115,6 +115,38 @@ export class CertificateAuthority {
     return this.issuer.subject.slice(SUBJECT.length);
   }
 
+  /**
+   * Extends the validity of a self-signed CA that cannot issue a certificate now, because it expires soon or
+   * was created under a wrong clock. The key stays, so peers with the earlier certificate accept new ones.
+   * @returns the earlier validity, or undefined if nothing was changed.
+   * @internal
+   */
+  static async extend(folder: string): Promise<Lifetime | undefined> {
+    const { certificate, issuer, key } = await CertificateAuthority.open(folder);
+    const { notBefore, notAfter } = issuer;
+    // The extra day covers the time until the certificates are issued.
+    const isUsable = notBefore.getTime() <= Date.now() && notAfter >= lifetime(DAYS_DEFAULT + 1).notAfter;
+    if (isUsable || issuer.issuer !== issuer.subject) return undefined;
+    const wanted = lifetime(AUTHORITY_DAYS);
+    const extended = await X509CertificateGenerator.create({
+      // The earlier validity is kept, because the present clock may be the wrong one.
+      notBefore: notBefore < wanted.notBefore ? notBefore : wanted.notBefore,
+      notAfter: notAfter > wanted.notAfter ? notAfter : wanted.notAfter,
+      serialNumber: serialNumber(),
+      subject: issuer.subjectName,
+      issuer: issuer.subjectName,
+      signingAlgorithm: ALGORITHM,
+      publicKey: issuer.publicKey,
+      signingKey: key,
+      extensions: [...issuer.extensions],
+    });
+    const bundle = readPem(certificate).map((text) =>
+      new X509Certificate(text).equal(issuer) ? extended.toString('pem') : text,
+    );
+    await replaceFile(join(folder, CERTIFICATE_FILES.ca), `${bundle.join('\n')}\n`);
+    return { notBefore, notAfter };
+  }
+
   /** Issues a certificate with a new key. @throws {Fault} `invalid_argument` for an invalid name. */
   async issue(
     { addresses = [], hosts, ...member }: CertificateSubject,

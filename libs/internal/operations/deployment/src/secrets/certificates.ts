@@ -45,10 +45,12 @@ export class Issuer {
     private readonly authority: CertificateAuthority,
     private readonly publicKey: KeyObject,
     private readonly remainingMsMin: number,
+    /** The validity that the CA's certificate had, if it was reissued on opening. */
+    readonly formerValidity: { readonly notBefore: Date; readonly notAfter: Date } | undefined,
   ) {}
 
   /**
-   * Opens or creates the CA.
+   * Opens or creates the CA, and reissues its certificate if that is not valid for long enough.
    * @param remainingMsMin a certificate with less validity left is renewed.
    * @throws {Fault} if the CA is lost, or of another cluster.
    */
@@ -58,6 +60,7 @@ export class Issuer {
     remainingMsMin = REMAINING_MS_MIN,
   ): Promise<Issuer> {
     if (!folder.has(AUTHORITY)) await createAuthority(folder, cluster);
+    const formerValidity = await CertificateAuthority.extend(folder.resolve(AUTHORITY));
     const authority = await CertificateAuthority.open(folder.resolve(AUTHORITY));
     if (authority.cluster !== cluster) {
       const cause = `${folder.root} belongs to the cluster ${authority.cluster}`;
@@ -65,7 +68,7 @@ export class Issuer {
       throw new Fault('invalid_argument', `cannot deploy the cluster ${cluster}: ${cause}; ${remedy}`);
     }
     const publicKey = createPublicKey(folder.read(`${AUTHORITY}/ca-key.pem`));
-    return new Issuer(folder, authority, publicKey, remainingMsMin);
+    return new Issuer(folder, authority, publicKey, remainingMsMin, formerValidity);
   }
 
   /** Returns the subject's certificate, which is issued if it is missing, old or outdated. */

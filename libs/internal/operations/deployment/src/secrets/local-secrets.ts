@@ -38,9 +38,20 @@ export class LocalSecrets {
     ]);
   }
 
-  /** Creates the CA, and issues each certificate that is missing, outdated or due for renewal. */
-  async ensureCertificates(subjects: readonly CertificateSubject[]): Promise<void> {
+  /**
+   * Creates the CA, and issues each certificate that is missing, outdated or due for renewal.
+   * @returns a warning if the CA's certificate was reissued.
+   */
+  async ensureCertificates(subjects: readonly CertificateSubject[]): Promise<string[]> {
     const issuer = await Issuer.open(this.#folder, CLUSTER, RENEWAL_REMAINING_MS);
     for (const subject of subjects) await issuer.ensure(subject);
+    if (issuer.formerValidity === undefined) return [];
+    const { notBefore, notAfter } = issuer.formerValidity;
+    const validity = `valid from ${notBefore.toISOString()} to ${notAfter.toISOString()}`;
+    const cause = `the CA's certificate was ${validity}, and the time is ${new Date().toISOString()}`;
+    const remedy =
+      'Create new join commands. Outside that period, a joined machine must run one again, ' +
+      `and other clients need the new ${this.authorityFile}`;
+    return [`${cause}, so it was reissued with the same key. ${remedy}`];
   }
 }
