@@ -193,7 +193,7 @@ groups:
           summary: The agent on {{ $labels.instance }} had reports or samples refused in the last 5 minutes
           description: The refused data may be lost, although its targets are up. The agent's log names the reason.
             Raise that limit, correct the clock, widen the agent's host scope, or give it a unique --host-id
-            (RINGWATCH_HOST_ID).
+            (RINGWATCH_HOST_ID). On a joined machine, append that flag to a current join command.
       - alert: RingwatchAgentSamplesUnsent
         expr: max by (job, instance) (agent_problem{kind="samples_unsent"}) > 0
         for: 5m

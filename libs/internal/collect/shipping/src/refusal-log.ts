@@ -15,6 +15,12 @@ const CONFLICT_WINDOW_INTERVALS = 3;
 /** Maximum hosts whose conflicts are tracked. */
 const HOSTS_MAX = 10_000;
 const CONFLICT = 'conflict';
+const NOT_PERMITTED = 'host_not_permitted';
+const NEW_TOKEN_REMEDY =
+  "on a joined machine, run a current join command with the agent's --host-id (RINGWATCH_HOST_ID); " +
+  'otherwise, use credentials for that host';
+const NEW_ID_REMEDY =
+  'set a unique --host-id (RINGWATCH_HOST_ID); on a joined machine, append it to a current join command';
 
 /** Returns the labels of the stored report with the same host and timestamp, if they are available. */
 export type LabelsOfStored = (report: Report) => Promise<Labels | undefined>;
@@ -33,6 +39,8 @@ export class RefusalLog {
   /** By reason: the refusals since the last log line, and when the next line is due. */
   readonly #kinds = new Map<string, { reports: number; nextLineMs: number }>();
   readonly #conflicts = new LRUCache<string, Conflict>({ max: HOSTS_MAX });
+  /** The cause and the remedy, while brokers refuse every report. */
+  #blockage: string | undefined;
 
   constructor(
     private readonly clock: Clock,
@@ -46,9 +54,30 @@ export class RefusalLog {
     const others = reports.filter((report) => !shared.includes(report));
     this.#count('shared id', shared, (report, count) => void this.#logSharedId(report, count));
     this.#count(fault.reason, others, (_, count) => {
-      const { reason, code, detail } = fault;
+      const { reason, code } = fault;
+      const detail = describeRefusal(fault);
       this.logger.warn({ reason, code, detail, reports: count }, 'brokers refused reports');
     });
+  }
+
+  /**
+   * Records the outcome of a batch of `size` reports.
+   * @internal
+   */
+  noteBatch(size: number, refusals: readonly { readonly fault: Fault }[]): void {
+    // A conflict proves that a report is stored for that time.
+    const lost = refusals.filter(({ fault }) => fault.reason !== CONFLICT);
+    const last = lost.length === size ? lost.at(-1) : undefined;
+    this.#blockage = last && describeRefusal(last.fault);
+  }
+
+  /**
+   * The readiness check, which is degraded if brokers refused the whole latest batch.
+   * @internal
+   */
+  checkDelivery(): Check {
+    if (this.#blockage === undefined) return { state: 'ok' };
+    return { state: 'degraded', detail: `brokers refuse every report: ${this.#blockage}` };
   }
 
   /** The readiness check, which is degraded while another machine uses the same host id. */
@@ -99,8 +128,13 @@ export class RefusalLog {
     const conflict = this.#conflicts.get(hostId);
     if (conflict !== undefined && stored !== undefined) conflict.other = stored;
     const other = stored ?? 'unknown';
-    this.logger.warn({ hostId, reports, labels, other }, 'another machine reports under this host id');
+    const fields = { hostId, reports, labels, other, remedy: NEW_ID_REMEDY };
+    this.logger.warn(fields, 'another machine reports under this host id');
   }
+}
+
+function describeRefusal({ reason, detail }: Fault): string {
+  return reason === NOT_PERMITTED ? `${detail}; ${NEW_TOKEN_REMEDY}` : detail;
 }
 
 function textOf(labels: Labels): string {

@@ -254,3 +254,24 @@ test.for(['timestamp_too_old', 'timestamp_in_future', 'host_not_permitted'])(
     expect(buffer.waiting).toBe(0);
   },
 );
+
+test.each([
+  ['host_not_permitted', 'degraded'],
+  ['timestamp_in_future', 'degraded'],
+  ['conflict', 'ok'],
+])(
+  'a batch that is refused whole as %s leaves delivery %s, until a report is stored',
+  async (reason, state) => {
+    const sink = new HeldSink();
+    const shipper = new Shipper(buffer, sink, new MemoryLogger());
+    append(1, 1);
+    shipper.pump();
+    const fault = new Fault('permission_denied', 'refused', { reason });
+    await sink.answer({ accepted: 0, refusals: [{ report: sink.sent[0]![0]!, fault }] });
+    expect(shipper.refusals.checkDelivery().state).toBe(state);
+    append(2, 1);
+    shipper.pump();
+    await sink.answer();
+    expect(shipper.refusals.checkDelivery().state).toBe('ok');
+  },
+);

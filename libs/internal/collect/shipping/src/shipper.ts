@@ -188,6 +188,7 @@ export class Shipper {
       if (mayReduce && reduced !== undefined) instead.push(reduced);
       else (limited ? later : final).push({ report, fault });
     }
+    this.refusals.noteBatch(sent.length, final);
     this.#refuse(final);
     return instead;
   }

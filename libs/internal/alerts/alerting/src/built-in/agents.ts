@@ -96,7 +96,7 @@ export const AGENTS: readonly Definition[] = [
     description:
       "The refused data may be lost, although its targets are up. The agent's log names the reason. Raise " +
       "that limit, correct the clock, widen the agent's host scope, or give it a unique " +
-      '--host-id (RINGWATCH_HOST_ID).',
+      '--host-id (RINGWATCH_HOST_ID). On a joined machine, append that flag to a current join command.',
   },
   {
     name: 'RingwatchAgentSamplesUnsent',
