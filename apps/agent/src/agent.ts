@@ -1,5 +1,4 @@
 /** The agent's pipeline: collect metrics, buffer them on disk, and send them. `main.ts` starts it. */
-import { arch, platform } from 'node:os';
 import { join } from 'node:path';
 import { BrokerQueries, IngestStream, type IngestStreamOptions } from '@ringwatch/broker-client';
 import { HostCollector, ReportBuilder } from '@ringwatch/host-collector';
@@ -9,7 +8,7 @@ import { ALIASES_OFF_METRIC } from '@ringwatch/metrics/internal';
 import { DiskBuffer, RecentIncrease, Shipper } from '@ringwatch/shipping';
 import type { Metrics, Readiness } from '@ringwatch/service';
 import { publishConnection } from '@ringwatch/service/internal';
-import { labelsOf, type AgentConfig } from './config.ts';
+import { detectLabels, labelsOf, type AgentConfig } from './config.ts';
 import { fillDemoHistory } from './demo/fill-history.ts';
 import { DemoHost } from './demo/demo-host.ts';
 import { sampleEvery } from './sampler.ts';
@@ -20,6 +19,8 @@ type Link = Pick<IngestStreamOptions, 'brokers' | 'credentials'>;
 
 export interface AgentOptions extends Link {
   readonly config: AgentConfig;
+  /** The `host:port` of the proxy through which the credentials connect. */
+  readonly proxy?: string | undefined;
   readonly scraping?: ScrapingState | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -85,7 +86,7 @@ export class Agent {
       disabledSources: config.disableSource,
       textfileDir: config.textfileDir,
     });
-    const labels = labelsOf(config.label, { os: platform(), arch: arch() });
+    const labels = labelsOf(config.label, detectLabels());
     this.#own = new ReportBuilder({ hostId, labels, intervalMs });
     this.#demo = Array.from({ length: config.demo }, (_, i) => {
       const host = new DemoHost(i + 1);
@@ -175,8 +176,11 @@ export class Agent {
     readiness.watch('broker', () => {
       const { state } = this.#stream;
       if (state.kind === 'connected') return { state: 'ok', detail: state.broker };
-      return { state: 'degraded', detail: state.kind === 'waiting' ? state.fault.detail : state.kind };
+      const { proxy } = this.#options;
+      const detail = state.kind === 'waiting' ? state.fault.detail : state.kind;
+      return { state: 'degraded', detail: proxy === undefined ? detail : `${detail} (proxy ${proxy})` };
     });
+    readiness.watch('reports', () => this.#shipper.refusals.checkDelivery());
     readiness.watch('sources', () => this.#collector.check());
     readiness.watch('names', () => this.#shipper.quota.check());
     readiness.watch('host_id', () => this.#shipper.refusals.check());

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { expect, test } from 'vitest';
 import { describeConfig, parseConfig } from '@ringwatch/service';
-import { agentConfig, labelsOf } from './config.ts';
+import { agentConfig, findLabelProblem, labelsOf } from './config.ts';
 
 const parse = (argv: readonly string[]) => parseConfig({ name: 'agent', schema: agentConfig, argv, env: {} });
 
@@ -43,4 +43,5 @@ test.each([
 ])('a label that brokers would refuse prevents startup: $title', ({ given }) => {
   const outcome = parse(given.flatMap((label) => ['--label', label]));
   expect(outcome.kind === 'exit' ? outcome.text : '').toContain('✖ --label');
+  expect(findLabelProblem(given)).toBeDefined();
 });

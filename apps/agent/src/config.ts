@@ -1,4 +1,4 @@
-import { hostname } from 'node:os';
+import { arch, hostname, platform } from 'node:os';
 import { OPTIONAL_SOURCES } from '@ringwatch/host-collector';
 import { checkHostId, checkLabels, DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { commonFields, consulTokenFields, durationMsField, urlsField } from '@ringwatch/service';
@@ -34,6 +34,10 @@ export const agentConfig = z.object({
   authority: z.string().min(1).optional().meta({
     description: 'With --token-file: the ca.pem used to verify broker certificates',
     defaultText: 'the system CAs',
+  }),
+  proxyFile: z.string().min(1).optional().meta({
+    description: 'File with the URL of an HTTP proxy for the connections to the brokers',
+    defaultText: 'direct connections',
   }),
   consulUrl: urlsField(
     ['http', 'https'],
@@ -119,6 +123,17 @@ export function labelsOf(
   own: Readonly<Record<string, string>>,
 ): Record<string, string> {
   return { ...own, ...Object.fromEntries(pairs.map(splitPair)) };
+}
+
+/** The labels that the agent detects. */
+export function detectLabels(): Record<string, string> {
+  return { os: platform(), arch: arch() };
+}
+
+/** Returns the reason for which the agent, or a broker with the default limits, would refuse these labels. */
+export function findLabelProblem(pairs: readonly string[]): string | undefined {
+  const fault = checkLabels(labelsOf(pairs, detectLabels()), DEFAULT_LIMITS);
+  return fault?.detail ?? agentConfig.shape.label.safeParse(pairs).error?.issues[0]?.message;
 }
 
 /** Splits `name=value` at the first equals sign. */

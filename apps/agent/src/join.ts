@@ -1,28 +1,57 @@
-/** The entry point `join.js` of the agent's package, which the join command runs. */
+/** The entry point `join.js` of the agent's package, which the join command runs through `join.sh`. */
+import { rmSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { JOIN_USAGE, joinMachine, parseJoinOptions, type JoinedAgent } from '@ringwatch/enrolment/machine';
-import { toFault } from '@ringwatch/kernel';
+import {
+  JOIN_USAGE,
+  joinMachine,
+  parseJoinOptions,
+  type JoinedAgent,
+  type SavedFlags,
+} from '@ringwatch/enrolment/machine';
+import { Fault, toFault } from '@ringwatch/kernel';
 import { systemClock as clock } from '@ringwatch/kernel/system';
+import { readConfigFile } from '@ringwatch/service/internal';
+import { agentConfig, findLabelProblem } from './config.ts';
 
 const EXIT_CODES: Readonly<Record<string, number>> = { invalid_argument: 64, unavailable: 69 };
+
+/** The temporary folder of the running Node program, if `join.sh` has downloaded it. */
+const download = process.env['RINGWATCH_JOIN_DOWNLOAD'];
+
+async function readFlags(path: string): Promise<SavedFlags> {
+  const file = await readConfigFile(agentConfig, [], { RINGWATCH_CONFIG: path });
+  const [problem] = file?.faults ?? [];
+  if (problem !== undefined) throw new Fault('invalid_argument', problem, { reason: 'join_usage' });
+  return Object.fromEntries(Array.from(file?.entries ?? [], ([name, { texts }]) => [name, texts]));
+}
 
 async function join(): Promise<JoinedAgent> {
   try {
     const options = parseJoinOptions(process.argv.slice(2), process.env);
     if (options === 'help') return { lines: [JOIN_USAGE], foreground: undefined };
-    return await joinMachine(options, { source: import.meta.dirname, node: process.execPath, clock });
-  } catch (error) {
-    const { code, detail } = toFault(error);
-    console.error(`ringwatch: cannot join: ${detail}`);
-    return process.exit(EXIT_CODES[code] ?? 1);
+    const node = { path: process.execPath, isDownloaded: download !== undefined };
+    return await joinMachine(options, {
+      source: import.meta.dirname,
+      node,
+      clock,
+      readFlags,
+      findLabelProblem,
+    });
+  } finally {
+    if (download !== undefined) rmSync(download, { recursive: true, force: true });
   }
 }
 
-const { lines, foreground } = await join();
+const { lines, foreground } = await join().catch((error: unknown) => {
+  const { code, detail } = toFault(error);
+  console.error(`ringwatch: cannot join: ${detail}`);
+  return process.exit(EXIT_CODES[code] ?? 1);
+});
 console.log(lines.join('\n'));
 if (foreground !== undefined) {
   // The agent runs in this process, so that signals and the exit code are its own.
   Reflect.deleteProperty(process.env, 'RINGWATCH_JOIN_TOKEN');
+  Reflect.deleteProperty(process.env, 'RINGWATCH_JOIN_DOWNLOAD');
   process.argv.splice(1, Infinity, ...foreground);
   await import(pathToFileURL(foreground[0]).href);
 }

@@ -47,12 +47,16 @@ export async function startAgent(service: ServiceProcess<AgentConfig>): Promise<
   if (!addresses.areKnown) logger.warn({ brokers: BROKERS_DEFAULT }, NO_BROKERS);
   lifecycle.on('close', 'addresses', () => addresses.close());
   const https = httpsOf(config.https, certificates, { minVersion: config.httpsMinVersion });
-  const { tokenFile, authority } = config;
+  const { tokenFile, authority, proxyFile } = config;
   const credentials =
     tokenFile === undefined
       ? channelCredentials(certificates)
       : tokenCredentials({ tokenFile, authority, clock: systemClock, logger });
-  const link = { credentials, clock: systemClock, logger };
+  const proxied =
+    proxyFile === undefined
+      ? undefined
+      : (await import('./broker-proxy.ts')).connectThroughProxy(proxyFile, credentials, logger);
+  const link = { credentials, clock: systemClock, logger, ...proxied };
   const known = new KnownBrokers({
     ...link,
     brokers: addresses.list,

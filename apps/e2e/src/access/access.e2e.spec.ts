@@ -58,7 +58,10 @@ const OPEN_PAGE = [
   ...['', '/start', '/callback'].flatMap((step) =>
     ['GET', 'HEAD'].map((method) => `${method} /api/v1/session/oidc${step}`),
   ),
-  ...['ca.crt', 'agent.tgz'].flatMap((file) => [`GET /api/v1/join/${file}`, `HEAD /api/v1/join/${file}`]),
+  ...['ca.crt', 'agent.tgz', 'node'].flatMap((file) => [
+    `GET /api/v1/join/${file}`,
+    `HEAD /api/v1/join/${file}`,
+  ]),
   // Its handler requires a join token, which has no right.
   'POST /api/v1/join/host',
   'POST /api/v1/session',

@@ -7,10 +7,12 @@ import type { AddressInfo } from 'node:net';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { ChildApp } from '@ringwatch/testing';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { freePortBase, launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { appMain } from '../system.ts';
 import { testAddPage } from './add-page.suite.ts';
+import { ConnectProxy, PROXY_PASSWORD } from './connect-proxy.ts';
 
 const SOON = { timeout: 60_000, interval: 300 };
 /** An address of this machine that differs from that of the private listeners. */
@@ -52,6 +54,14 @@ const statusOf = async (hostId: string): Promise<unknown> => {
   };
   return hosts.find((host) => host.hostId === hostId)?.status;
 };
+
+/** Starts the agent that a join has installed in `folder`. @returns a function that reads its `/readyz`. */
+async function startInstalled(folder: string, node = process.execPath) {
+  const [main, config] = [join(root, folder, 'package/main.js'), join(root, folder, 'agent.yaml')];
+  const child = await ChildApp.start({ node, main, args: ['--config', config, '--http-port', '0'] });
+  onTestFinished(async () => void (await child.stop()));
+  return { child, readReadiness: async () => (await fetch(`${child.http}/readyz`)).text() };
+}
 
 beforeAll(async () => {
   portBase = await freePortBase();
@@ -131,6 +141,8 @@ test('a wrong token, CA, package or host id is refused with its cause', async ()
     ['web-1', command, 'another machine has joined with it'],
     [hostname().replace(/^localhost.*/, 'web-1'), command, 'is taken'],
     ['web-*', command, 'is a pattern'],
+    ['a', `${command} --label role=${'x'.repeat(5_000)}`, 'is longer than 256 bytes'],
+    ['a', `${command} --label role=a --label role=b`, 'duplicate label name'],
   ])
     expect(await joinAs(hostId, given)).toMatch(new RegExp(`${refusal}.*exit \\d+\\n$`, 's'));
   expect(await shell('ringwatch join list')).not.toMatch(/^a /m);
@@ -150,10 +162,83 @@ test("a host's token writes no other host, and reads nothing", async () => {
   expect(await shell(`${curl} ${system.url}api/v1/hosts`)).toContain('right_missing');
 });
 
+test("a machine without Node.js joins with the server's", async () => {
+  const tools = 'chmod curl dirname gzip head mktemp rm sh sha256sum tar uname';
+  await shell(`mkdir bin && for tool in ${tools}; do ln -s "$(command -v $tool)" bin; done`);
+  const output = await shell(`PATH=$PWD/bin; ${savedCommand()} --no-start --dir bare --host-id bare-1`);
+  const node = join(root, 'bare/package/node');
+  expect(output).toContain(`to start it later: '${node}' `);
+  expect(await shell('find . -name node -type f')).toBe('./bare/package/node\n');
+  await startInstalled('bare', node);
+  await expect.poll(() => statusOf('bare-1'), SOON).toBe('online');
+});
+
+test('a clone with another host id is degraded, and a second join repairs it', async () => {
+  const config = join(root, 'clone/agent.yaml');
+  await shell(`mkdir clone && cp -r agent/package agent/agent.* agent/ca.pem clone`);
+  const edited = readFileSync(config, 'utf8')
+    .replace(/^host-id:.*/m, 'host-id: web-2')
+    .replace(/^data-dir:.*/m, `data-dir: ${join(root, 'disk')}`);
+  writeFileSync(config, `${edited}interval-ms: 500\n`);
+  const refused = await startInstalled('clone');
+  await expect.poll(refused.readReadiness, SOON).toMatch(/degraded.*run a current join command/s);
+  await refused.child.stop();
+  expect(await shell(`${savedCommand()} --no-start --dir clone --label rack=r7`)).toContain(
+    'web-2 has joined',
+  );
+  for (const kept of ['interval-ms: 500', join(root, 'disk'), '["role=web","rack=r7"]'])
+    expect(readFileSync(config, 'utf8')).toContain(kept);
+  const repaired = await startInstalled('clone');
+  await expect.poll(() => statusOf('web-2'), SOON).toBe('online');
+  await expect.poll(repaired.readReadiness, SOON).not.toContain('refuse');
+  expect(await shell('ringwatch join list')).toMatch(/^web-1 +active$/m);
+});
+
+test('the join and the agent use the proxy of the join, and errors name it', async () => {
+  const proxy = new ConnectProxy(ADDRESS);
+  await proxy.listen('127.0.0.1');
+  onTestFinished(() => proxy[Symbol.asyncDispose]());
+  const [gatewayPort, brokerPort] = [Number(new URL(system.url).port), portBase + 1];
+  const command = `${savedCommand()} --no-start --dir proxied --host-id far-1`;
+  const joinWith = (noProxy: string): Promise<string> =>
+    shell(`export https_proxy=${proxy.url} no_proxy=${noProxy} NO_PROXY=\n${command}`);
+  const readConfig = (): string => readFileSync(join(root, 'proxied/agent.yaml'), 'utf8');
+
+  proxy.forbiddenPorts.add(gatewayPort);
+  expect(await joinWith('')).toContain(`in the proxy ${proxy.address}, or add ${ADDRESS} to NO_PROXY`);
+  proxy.forbiddenPorts.clear();
+  const output = await joinWith('');
+  expect(output).toContain(`the agent connects through the proxy ${proxy.address}`);
+  // The tunnels of curl, the enrolment and the probe.
+  expect(proxy.tunnels.slice(-3)).toEqual(
+    [gatewayPort, gatewayPort, brokerPort].map((port) => `${ADDRESS}:${port}`),
+  );
+  expect(await shell(`unset no_proxy NO_PROXY; ${command}`)).toContain('through the proxy');
+
+  const { child, readReadiness } = await startInstalled('proxied');
+  await expect.poll(() => statusOf('far-1'), SOON).toBe('online');
+  proxy.forbiddenPorts.add(brokerPort);
+  proxy.closeTunnels();
+  await expect
+    .poll(readReadiness, SOON)
+    .toContain(`the proxy ${proxy.address} refused a tunnel with HTTP status 403`);
+  await child.stop();
+  expect(output + readConfig() + JSON.stringify(child.lines)).not.toContain(PROXY_PASSWORD.slice(-6));
+
+  expect(await joinWith('')).toContain('the agent connects directly, because the proxy');
+  proxy.forbiddenPorts.clear();
+  await joinWith('');
+  proxy.tunnels.length = 0;
+  await joinWith(ADDRESS);
+  expect(proxy.tunnels).toEqual([]);
+  expect(readConfig()).not.toContain('proxy');
+});
+
 test(
   'a start without the flag warns, and the agent returns with the flag and new certificates',
   { tags: ['full'] },
   async () => {
+    const command = savedCommand();
     await start();
     await expect.poll(system.output, SOON).toContain('enrolled agents cannot connect');
     expect((await fetch(`${system.url}api/v1/hosts`)).status).toBe(200);
@@ -166,6 +251,7 @@ test(
         SOON,
       )
       .toMatch(/\b1\n$/);
+    expect(savedCommand()).toBe(command);
     const withoutToken = savedCommand().replace(/rw_\S+/, '');
     expect(await shell(`${withoutToken} --dir agent --no-start`)).toContain('web-1 had already joined');
   },

@@ -13,6 +13,7 @@ const launchSchema = z.object({
       accessFile: z.string(),
       authorityFile: z.string(),
       packageFile: z.string(),
+      runtimeFile: z.string().optional(),
     })
     .optional(),
 });

@@ -18,6 +18,10 @@ export const setupResponse = z.object({
   receiverProblems: z.array(z.string()).describe('Why a file of receivers is not applied'),
 });
 
+export const packageQuery = z.object({
+  id: z.string().max(64).optional().describe('The id of the package, as in a join command'),
+});
+
 export const enrolBody = z.strictObject({
   hostId: z.string().max(1_024),
   tokenId: z.string().regex(/^[0-9a-f]{12}$/),

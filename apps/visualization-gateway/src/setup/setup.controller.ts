@@ -1,5 +1,7 @@
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import type { IncomingHttpHeaders } from 'node:http';
-import { Body, Controller, Header, Headers, Param, Req, Res } from '@nestjs/common';
+import { Body, Controller, Header, Headers, Param, Query, Req, Res } from '@nestjs/common';
 import type { EnrolmentListing, HostGrant, JoinInvitation } from '@ringwatch/enrolment';
 import { Clients } from '@ringwatch/service';
 import { Route } from '@ringwatch/service/internal/nest';
@@ -38,7 +40,7 @@ export class SetupController {
     success: { content: { 'application/pkix-cert': {} } },
   })
   async downloadAuthority(@Res() reply: FastifyReply): Promise<void> {
-    const { authority } = await this.setup.enrolment.readDownloads();
+    const authority = await this.setup.enrolment.readAuthority();
     await reply.type('application/pkix-cert').send(authority);
   }
 
@@ -47,12 +49,27 @@ export class SetupController {
     right: 'open',
     id: 'getJoinPackage',
     summary: "Returns the agent's package",
+    query: schemas.packageQuery,
     status: 200,
     success: { content: { 'application/gzip': {} } },
   })
-  async downloadPackage(@Res() reply: FastifyReply): Promise<void> {
-    const downloads = await this.setup.enrolment.readDownloads();
-    await reply.type('application/gzip').send(downloads.package);
+  downloadPackage(
+    @Query() { id }: z.output<typeof schemas.packageQuery>,
+    @Res() reply: FastifyReply,
+  ): Promise<void> {
+    return sendFile(reply, 'application/gzip', this.setup.enrolment.findPackage(id));
+  }
+
+  @Route({
+    get: 'join/node',
+    right: 'open',
+    id: 'getJoinRuntime',
+    summary: "Returns the server's Node.js program, for a machine without a suitable one",
+    status: 200,
+    success: { content: { 'application/octet-stream': {} } },
+  })
+  downloadRuntime(@Res() reply: FastifyReply): Promise<void> {
+    return sendFile(reply, 'application/octet-stream', this.setup.enrolment.findRuntime());
   }
 
   @Route({
@@ -137,4 +154,10 @@ export class SetupController {
   releaseHost(@Param() { id }: IdPath): Promise<void> {
     return this.setup.enrolment.releaseHost(id);
   }
+}
+
+/** The downloads need no token, so no request may hold a whole file in memory. */
+async function sendFile(reply: FastifyReply, type: string, path: string): Promise<void> {
+  const { size } = await stat(path);
+  await reply.type(type).header('content-length', size).send(createReadStream(path));
 }

@@ -26,7 +26,7 @@ export function describeJoin(system: SecuredSystem, invitation: JoinInvitation, 
   const command = isTerminal
     ? invitation.command
     : `    (This output may be a log, so the command and its token are in ${system.commandFile})`;
-  return `  To add a machine, run this on it. It needs Node.js 20.19 or later.
+  return `  To add a machine, run this on it. It needs curl, and takes this server's Node.js if necessary.
   In a root shell, append --systemd to install the agent as a service.
   The host's id is the machine's name, unless you append --host-id ID.
 

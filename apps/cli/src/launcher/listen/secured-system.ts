@@ -2,12 +2,18 @@
  * The certificates, tokens and join files of `start --listen`. The launcher loads this module only for that
  * flag, because the CA's libraries would stay in its memory.
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join } from 'node:path';
 import { LocalSecrets } from '@ringwatch/deployment/local';
-import { Enrolment, packAgent, type JoinInvitation, type JoinSettings } from '@ringwatch/enrolment';
+import {
+  Enrolment,
+  packAgent,
+  storePackage,
+  type JoinInvitation,
+  type JoinSettings,
+} from '@ringwatch/enrolment';
 import { silentLogger, toFault } from '@ringwatch/kernel';
 import { isWildcard } from '@ringwatch/kernel/internal/address';
 import { replaceFile, systemClock } from '@ringwatch/kernel/system';
@@ -51,6 +57,7 @@ export class SecuredSystem {
       accessFile: this.secrets.accessFile,
       authorityFile: this.secrets.authorityFile,
       packageFile: join(data, 'agent.tgz'),
+      runtimeFile: process.execPath,
     };
     const addresses = listCertifiedAddresses(listen);
     this.#subjects = new Map<string, CertificateSubject>([
@@ -68,20 +75,24 @@ export class SecuredSystem {
   /** Creates the missing files. @returns the warnings. */
   async prepare(agentMain: string): Promise<string[]> {
     const warnings = await this.secrets.ensureTokens();
-    await this.secrets.ensureCertificates([...this.#subjects.values()]);
-    writeFileSync(this.join.packageFile, await packAgent(dirname(agentMain)));
+    warnings.push(...(await this.secrets.ensureCertificates([...this.#subjects.values()])));
+    storePackage(this.join.packageFile, await packAgent(dirname(agentMain)));
     return warnings;
   }
 
   /** The processes load a renewed certificate by themselves. */
   keepRenewing(): void {
     let reported: string | undefined;
-    const renew = (): Promise<void> =>
-      this.secrets.ensureCertificates([...this.#subjects.values()]).catch((error: unknown) => {
+    const renew = async (): Promise<void> => {
+      try {
+        const warnings = await this.secrets.ensureCertificates([...this.#subjects.values()]);
+        for (const warning of warnings) console.error(`ringwatch: warning: ${warning}`);
+      } catch (error) {
         const { detail } = toFault(error);
         if (detail !== reported) console.error(`ringwatch: cannot renew the certificates: ${detail}`);
         reported = detail;
-      });
+      }
+    };
     const schedule = (): void => void setTimeout(() => void renew().then(schedule), RENEWAL_CHECK_MS).unref();
     schedule();
   }
@@ -125,13 +136,11 @@ export class SecuredSystem {
     return { ca: readFileSync(authorityFile, 'utf8'), token: readFileSync(operatorTokenFile, 'utf8').trim() };
   }
 
-  /** Creates a join token, and saves its command. */
+  /** Saves a current join command. It keeps the token of the previous start while that stays valid. */
   async invite(): Promise<JoinInvitation> {
-    const invitation = await new Enrolment({
-      ...this.join,
-      clock: systemClock,
-      logger: silentLogger,
-    }).invite();
+    const enrolment = new Enrolment({ ...this.join, clock: systemClock, logger: silentLogger });
+    const saved = existsSync(this.commandFile) ? readFileSync(this.commandFile, 'utf8') : '';
+    const invitation = await enrolment.renewInvitation(saved);
     await replaceFile(this.commandFile, `${invitation.command} "$@"\n`);
     return invitation;
   }

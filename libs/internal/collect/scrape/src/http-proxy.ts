@@ -3,7 +3,8 @@ import { request as requestHttp, type IncomingMessage } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { BlockList, isIP, type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
-import { stripBrackets } from '@ringwatch/kernel/internal/address';
+import { connect as connectTls } from 'node:tls';
+import { stripBrackets, type HostPort } from '@ringwatch/kernel/internal/address';
 
 /** Plain data. */
 export interface ProxyChoice {
@@ -32,9 +33,19 @@ export function selectProxy(target: URL, { http, https, noProxy }: ProxyChoice):
   const url = target.protocol === 'https:' ? https : http;
   if (url === '' || noProxy.split(',').some((entry) => isExcepted(target, entry.trim().toLowerCase())))
     return undefined;
-  const absolute = url.includes('://') ? url : `http://${url}`;
-  if (/^https?:\/\//i.test(absolute) && URL.canParse(absolute)) return new URL(absolute);
+  const proxy = parseProxyUrl(url);
+  if (proxy !== undefined) return proxy;
   throw new Error('the proxy in HTTP_PROXY or HTTPS_PROXY must be an http:// or https:// URL');
+}
+
+/** The default scheme is `http`. @returns undefined for an invalid URL or another scheme. */
+export function parseProxyUrl(text: string): URL | undefined {
+  const absolute = text.includes('://') ? text : `http://${text}`;
+  return /^https?:\/\//i.test(absolute) && URL.canParse(absolute) ? new URL(absolute) : undefined;
+}
+
+export function addressOf(url: URL): HostPort {
+  return { host: hostOf(url), port: Number(portOf(url)) };
 }
 
 /** The header for the credentials in a proxy's URL. */
@@ -44,12 +55,16 @@ export function proxyLoginOf({ username, password }: URL): Record<string, string
   return { 'proxy-authorization': `Basic ${login.toString('base64')}` };
 }
 
-/** @throws if the proxy is unreachable or refuses the tunnel. */
+/**
+ * @param connection an open TCP connection to the proxy. Default: a new one.
+ * @throws if the proxy is unreachable or refuses the tunnel.
+ */
 export function openTunnel(
   proxy: URL,
   target: URL,
   headers: Readonly<Record<string, string>>,
   signal: AbortSignal,
+  connection?: Socket,
 ): Promise<Socket> {
   const address = `${target.hostname}:${portOf(target)}`;
   const send = proxy.protocol === 'https:' ? requestHttps : requestHttp;
@@ -59,7 +74,7 @@ export function openTunnel(
       path: address,
       headers: { ...proxyLoginOf(proxy), ...headers, host: address },
       servername: serverNameOf(proxy),
-      agent: false,
+      ...(connection ? { createConnection: () => secureConnection(connection, proxy) } : { agent: false }),
       signal,
     });
     request.on('error', reject);
@@ -72,6 +87,11 @@ export function openTunnel(
     });
     request.end();
   });
+}
+
+function secureConnection(socket: Socket, proxy: URL): Socket {
+  if (proxy.protocol !== 'https:') return socket;
+  return connectTls({ socket, host: hostOf(proxy), servername: serverNameOf(proxy) });
 }
 
 /** Node would take the name from the header `Host`, which names the target. An address has no name. */

@@ -8,4 +8,5 @@ export {
   type JoinInvitation,
   type JoinSettings,
 } from './server/enrolment.ts';
+export { storePackage } from './server/package-files.ts';
 export { enrolHost, listEnrolment, type EnrolmentListing } from './server/enrolment-rules.ts';

@@ -4,6 +4,7 @@ import { Fault, isSystemHost } from '@ringwatch/kernel';
 export const JOIN_PATHS = {
   /** The CA's certificate in DER, whose SHA-256 is its usual fingerprint. */
   authority: '/api/v1/join/ca.crt',
+  /** The query parameter `id` selects the package of an earlier join command. */
   package: '/api/v1/join/agent.tgz',
   /** POST with a join token enrols a host. GET with a host's token returns its grant again. */
   host: '/api/v1/join/host',

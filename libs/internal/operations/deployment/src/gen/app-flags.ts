@@ -183,6 +183,7 @@ export const APP_FLAGS: Readonly<Record<App, Readonly<Record<string, string | re
     "direct-writes": "boolean",
     "token-file": "text",
     "authority": "text",
+    "proxy-file": "text",
     "consul-url": "text",
     "consul-token": "text",
     "consul-token-file": "text",

@@ -1,8 +1,12 @@
 /** The files of an installed agent: its program, its configuration and its credentials. */
+import { X509Certificate } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import { replaceFile } from '@ringwatch/kernel/system';
+
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const NODE_FILE = 'node';
 
 export interface AgentPaths {
   /** The folder of `main.js`. */
@@ -10,15 +14,10 @@ export interface AgentPaths {
   readonly config: string;
   readonly token: string;
   readonly authority: string;
+  /** The file with the proxy's URL, which may have a password. */
+  readonly proxy: string;
   readonly data: string;
 }
-
-/** Flags by name, without the dashes. */
-export type AgentSettings = Readonly<Record<string, string | number | readonly string[]>>;
-
-const HEADER = `# The flags of the ringwatch agent. Add further flags here, and restart the agent.
-# Joining again updates the generated keys, and keeps the rest.
-`;
 
 export function pathsIn(folder: string): AgentPaths {
   return {
@@ -26,6 +25,7 @@ export function pathsIn(folder: string): AgentPaths {
     config: join(folder, 'agent.yaml'),
     token: join(folder, 'agent.token'),
     authority: join(folder, 'ca.pem'),
+    proxy: join(folder, 'proxy.url'),
     data: join(folder, 'data'),
   };
 }
@@ -56,34 +56,54 @@ export async function adoptAgent(
     const former = pathsIn(folder);
     const token = readIfPresent(former.token);
     const config = readIfPresent(former.config);
-    if (token === undefined || config === undefined || readIfPresent(former.authority) !== authority)
-      continue;
+    const trusted = readIfPresent(former.authority) ?? '';
+    if (token === undefined || config === undefined || !trustsKey(trusted, authority)) continue;
     await writePrivate(paths.token, token);
-    await writePrivate(paths.authority, authority);
+    await writePrivate(paths.authority, trusted);
     await writePrivate(paths.config, config);
     return folder;
   }
   return undefined;
 }
 
-/** Sets top-level keys in a YAML text. JSON is valid YAML, and keeps every value a text. */
-export function mergeSettings(previous: string | undefined, settings: AgentSettings): string {
-  let text = (previous ?? HEADER).replaceAll('\r\n', '\n').replace(/(?<=[^\n])$/, '\n');
-  for (const [key, value] of Object.entries(settings)) {
-    const line = `${key}: ${JSON.stringify(value)}\n`;
-    // The value may continue on indented lines, or as list items.
-    const entry = new RegExp(String.raw`^["']?${key}["']? *:.*\n(?:(?:[ \t]|- ).*\n)*`, 'm');
-    text = entry.test(text) ? text.replace(entry, () => line) : text + line;
-  }
-  return text;
+/** Returns whether a PEM bundle has the key of `authority`. A reissued certificate has the same key. */
+export function trustsKey(bundle: string | undefined, authority: string): boolean {
+  return findSameKey(bundle ?? '', authority) !== undefined;
 }
 
-/** Replaces the installed program with the package that is running. */
-export function installProgram(source: string, destination: string): void {
-  if (existsSync(destination) && realpathSync(source) === realpathSync(destination)) return;
+/** Writes `authority` to the bundle at `path`, in place of an earlier certificate of the same key. */
+export async function updateAuthority(path: string, authority: string): Promise<void> {
+  const bundle = readIfPresent(path) ?? '';
+  const earlier = findSameKey(bundle, authority);
+  const text = earlier === undefined ? authority : bundle.replace(earlier, () => authority.trimEnd());
+  if (text !== bundle) await writePrivate(path, text);
+}
+
+function findSameKey(bundle: string, authority: string): string | undefined {
+  const { publicKey } = new X509Certificate(authority);
+  return bundle.match(CERTIFICATE)?.find((text) => {
+    try {
+      return new X509Certificate(text).publicKey.equals(publicKey);
+    } catch {
+      return false;
+    }
+  });
+}
+
+/**
+ * Replaces the installed program with the package that is running.
+ * @param node a Node program to install with it.
+ * @returns the path of that program's copy.
+ */
+export function installProgram(source: string, destination: string, node?: string): string | undefined {
+  const copy = join(destination, NODE_FILE);
+  const isInstalled = existsSync(destination) && realpathSync(source) === realpathSync(destination);
+  if (isInstalled && node === undefined) return existsSync(copy) ? copy : undefined;
   const next = `${destination}.next`;
   rmSync(next, { recursive: true, force: true });
   cpSync(source, next, { recursive: true });
+  if (node !== undefined) cpSync(node, join(next, NODE_FILE));
   rmSync(destination, { recursive: true, force: true });
   renameSync(next, destination);
+  return node === undefined ? undefined : copy;
 }

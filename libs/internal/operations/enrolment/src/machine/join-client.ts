@@ -1,15 +1,13 @@
 /** Calls the gateway. Node completes the TLS handshake, and verifies the CA, before it sends a request. */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
-import { request } from 'node:https';
-import { connect } from 'node:net';
+import { request, type RequestOptions } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { Fault, FAULT_CODES, sleep, type Clock } from '@ringwatch/kernel';
-import { parseHostPort } from '@ringwatch/kernel/internal/address';
 import { JOIN_PATHS, type EnrolRequest, type HostGrant } from '../join-protocol.ts';
+import { adviseOnRoute, findProxy, openServerTunnel, type ProxyVariables } from './join-route.ts';
 
 const TIMEOUT_MS = 15_000;
-const CONNECT_MS = 5_000;
 /** Covers a restart of the server, and a fleet that joins at once. */
 const RETRIES = { max: 20, delayMs: 1_500 };
 const CERTIFICATE_ERROR = /CERT|SIGNATURE|ISSUER/;
@@ -18,6 +16,7 @@ export class JoinClient {
   constructor(
     private readonly url: URL,
     private readonly authority: string,
+    private readonly proxyVariables: ProxyVariables,
     private readonly clock: Clock,
   ) {}
 
@@ -53,11 +52,9 @@ export class JoinClient {
     const headers = { authorization: `Bearer ${token}`, ...(body && { 'content-type': 'application/json' }) };
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const options = { method, headers, signal, ca: this.authority, rejectUnauthorized: true, agent: false };
-    const call = request(new URL(JOIN_PATHS.host, this.url), options).end(body);
-    const [response] = (await once(call, 'response').catch((error: unknown) => {
+    const response = await this.#send(options, body).catch((error: unknown) => {
       throw this.#connectionFault(error as NodeJS.ErrnoException);
-    })) as [IncomingMessage];
-    call.on('error', () => undefined);
+    });
     const content = ((await json(response).catch(() => undefined)) ?? {}) as Record<string, unknown>;
     if (response.statusCode === 200 && isGrant(content)) return content;
     const code = FAULT_CODES.find((known) => known === content['code']) ?? 'unavailable';
@@ -66,31 +63,30 @@ export class JoinClient {
     throw new Fault(code, String(detail), { reason: String(reason), ...retry });
   }
 
+  async #send(options: RequestOptions, body: string | undefined): Promise<IncomingMessage> {
+    const proxy = findProxy(this.url, this.proxyVariables);
+    const tunnel = proxy && { socket: await openServerTunnel(proxy, this.url) };
+    const call = request(new URL(JOIN_PATHS.host, this.url), { ...options, ...tunnel }).end(body);
+    const [response] = (await once(call, 'response')) as [IncomingMessage];
+    call.on('error', () => undefined);
+    return response;
+  }
+
   #connectionFault({ code = '', message }: NodeJS.ErrnoException): Fault {
     const { host } = this.url;
-    if (!CERTIFICATE_ERROR.test(code))
-      return new Fault('unavailable', `cannot reach ${host}: ${message}; check the address and the firewall`);
+    if (!CERTIFICATE_ERROR.test(code)) {
+      const advice = adviseOnRoute(this.url, this.proxyVariables);
+      return new Fault('unavailable', `cannot reach ${host}: ${message}; ${advice}`);
+    }
+    const proxy = findProxy(this.url, this.proxyVariables);
+    const inspection =
+      proxy === undefined ? '' : `exempt it from TLS inspection in the proxy ${proxy.host}, or `;
     const remedy = /EXPIRED|NOT_YET/.test(code)
       ? "check this machine's clock"
-      : 'get a new command from the server, and keep the address in it';
+      : `${inspection}get a new command from the server, and keep the address in it`;
     const problem = `the certificate of ${host} is not valid under the given CA (${code})`;
     const detail = `${problem}, so no token was sent; ${remedy}`;
     return new Fault('failed_precondition', detail, { reason: 'join_server_untrusted' });
-  }
-}
-
-/** Returns whether a TCP connection to `host:port` succeeds. */
-export async function isReachable(address: string): Promise<boolean> {
-  const target = parseHostPort(address);
-  if (target === undefined) return false;
-  const socket = connect({ ...target, signal: AbortSignal.timeout(CONNECT_MS) });
-  try {
-    await once(socket, 'connect');
-    return true;
-  } catch {
-    return false;
-  } finally {
-    socket.destroy();
   }
 }
 

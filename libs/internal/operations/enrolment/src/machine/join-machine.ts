@@ -1,47 +1,42 @@
-/**
- * Enrols this machine and installs its agent.
- *
- * 1. The host's token is saved before the server learns of it, so an interrupted join can be repeated.
- * 2. A saved token is sent only to a server of the CA that it was saved with.
- * 3. A machine whose token still works keeps it, and needs no join token.
- */
-import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { hostname } from 'node:os';
+/** Enrols this machine and installs its agent. A further join upgrades and repairs that agent. */
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatToken, parseToken, TOKEN_BYTES, type TokenParts } from '@ringwatch/access';
-import { createTokenRule } from '@ringwatch/access/internal';
-import { Fault, sleep, type Clock } from '@ringwatch/kernel';
+import { Fault, type Clock } from '@ringwatch/kernel';
 import { quoteShell } from '@ringwatch/kernel/internal/text';
-import { checkJoinableId, JOIN_TOKEN_VARIABLE, type HostGrant } from '../join-protocol.ts';
 import {
   adoptAgent,
   installProgram,
-  mergeSettings,
   pathsIn,
   readIfPresent,
   writePrivate,
   type AgentPaths,
 } from './agent-files.ts';
-import { isReachable, JoinClient } from './join-client.ts';
+import {
+  choosePathFlags,
+  findOwnBrokers,
+  mergeLabels,
+  mergeSettings,
+  recordGrantedBrokers,
+  type SavedFlags,
+} from './agent-flags.ts';
+import { obtainToken } from './host-token.ts';
+import { JoinClient } from './join-client.ts';
 import type { JoinOptions } from './join-options.ts';
-import { installService, prepareService, SERVICE, SERVICE_PATHS } from './systemd-service.ts';
+import { chooseRoute, findProxy, isReachable } from './join-route.ts';
+import { canServiceRun, installService, prepareService, SERVICE, SERVICE_PATHS } from './systemd-service.ts';
 
-/** Brokers read the access rules every second. */
-const RULES_RELOAD_MS = 1_200;
 const AGENT_HTTP_ADDRESS = '127.0.0.1:7401';
-const NEW_COMMAND = 'get a new command with "ringwatch join create" on the server, or on its page under Add';
-const TOKEN_REFUSALS: Readonly<Record<string, string>> = {
-  token_expired: `the join token has expired; ${NEW_COMMAND}`,
-  token_revoked: `the join token was revoked; ${NEW_COMMAND}`,
-  token_unknown: `the server does not know the join token; check it for typing errors, or ${NEW_COMMAND}`,
-};
 
 export interface JoinContext {
   /** The folder of the unpacked package. */
   readonly source: string;
-  readonly node: string;
+  /** The running Node program. A downloaded one is deleted after the join. */
+  readonly node: { readonly path: string; readonly isDownloaded: boolean };
   readonly clock: Clock;
+  /** Reads an `agent.yaml` as the agent does. @throws {Fault} if the agent would refuse the file. */
+  readonly readFlags: (path: string) => Promise<SavedFlags>;
+  /** Returns the reason for which the agent or the brokers would refuse these `NAME=VALUE` pairs. */
+  readonly findLabelProblem: (labels: readonly string[]) => string | undefined;
 }
 
 export interface JoinedAgent {
@@ -53,34 +48,18 @@ export interface JoinedAgent {
 
 /** @throws {Fault} with a message for the user. */
 export async function joinMachine(options: JoinOptions, context: JoinContext): Promise<JoinedAgent> {
-  const { folder, url, labels, starts } = options;
-  const { source, node, clock } = context;
+  const { folder, starts } = options;
+  const { source, node } = context;
+  checkLabels(options.labels, '--label', context);
   const paths = folder === undefined ? SERVICE_PATHS : pathsIn(folder);
-  if (folder === undefined) prepareService(node);
+  if (folder === undefined) prepareService();
   const formerFolder = await adoptAgent(options.trialFolders, paths, options.authority);
-  const client = new JoinClient(url, options.authority, clock);
-  const resumed = await resume(client, paths, options);
-  const { hostId, brokers } = resumed ?? (await enrol(client, paths, options, clock));
-  const previous = readIfPresent(paths.config);
-  const isPortTaken = previous === undefined && (await isReachable(AGENT_HTTP_ADDRESS));
-  const settings = {
-    'host-id': hostId,
-    brokers,
-    'token-file': paths.token,
-    authority: paths.authority,
-    'data-dir': paths.data,
-    ...(labels.length > 0 && { label: labels }),
-    ...(isPortTaken && { 'http-port': 0 }),
-  };
-  await writePrivate(paths.config, mergeSettings(previous, settings));
-  installProgram(source, paths.program);
-  const lines = [
-    `${hostId} ${resumed === undefined ? 'has joined' : 'had already joined'} ${url.origin}`,
-    ...(await describeUnreachable(brokers)),
-    `the agent's flags are in ${paths.config}`,
-  ];
+  const lines = await configureAgent(paths, options, context);
+  // The service's user cannot reach a program in a private home folder, such as that of nvm.
+  const copiesNode = node.isDownloaded || (folder === undefined && !canServiceRun(node.path));
+  const nodeCopy = installProgram(source, paths.program, copiesNode ? node.path : undefined);
   if (folder === undefined) {
-    installService(node, starts);
+    installService(nodeCopy ?? node.path, starts);
     lines.push(
       `the service ${SERVICE} is ${starts ? 'started' : 'enabled'}; its log: journalctl -u ${SERVICE}`,
     );
@@ -93,68 +72,62 @@ export async function joinMachine(options: JoinOptions, context: JoinContext): P
     lines.push(
       'the agent runs until you press Ctrl-C; for a service, then repeat the command as root with --systemd',
     );
-  lines.push(`to start it later: node ${command.map(quoteShell).join(' ')}`);
+  lines.push(`to start it later: ${[nodeCopy ?? 'node', ...command].map(quoteShell).join(' ')}`);
   return { lines, foreground: starts ? command : undefined };
 }
 
-/** Invariants 2 and 3. Returns undefined if the machine must enrol. */
-async function resume(
-  client: JoinClient,
+/** Writes the agent's credentials and flags. @returns the messages for the user. */
+async function configureAgent(
   paths: AgentPaths,
   options: JoinOptions,
-): Promise<HostGrant | undefined> {
-  const token = readIfPresent(paths.token)?.trim();
-  const isSameServer = readIfPresent(paths.authority) === options.authority;
-  if (existsSync(paths.config) && !isSameServer)
-    throw conflict(
-      `${paths.config} belongs to an agent of another server; stop that agent, and delete the file`,
-    );
-  if (token === undefined || parseToken(token) === undefined || !isSameServer) return undefined;
-  const grant = await client.resume(token);
-  if (grant === undefined || options.hostId === undefined || options.hostId === grant.hostId) return grant;
-  throw conflict(`this machine has joined as ${grant.hostId}; to change its id, delete ${paths.token} first`);
-}
-
-async function enrol(
-  client: JoinClient,
-  paths: AgentPaths,
-  options: JoinOptions,
-  clock: Clock,
-): Promise<HostGrant> {
-  const { hostId = readSavedId(paths) ?? hostname(), token: joinToken } = options;
-  if (joinToken === undefined) throw tokenFault(`set ${JOIN_TOKEN_VARIABLE} or --token-file to a join token`);
-  if (parseToken(joinToken) === undefined)
-    throw tokenFault('the join token is mistyped: expected "rw_", 12 hex digits, "_" and 43 characters');
-  checkJoinableId(hostId);
-  const token = formatToken(randomBytes(TOKEN_BYTES));
-  const { id: tokenId, rule } = createTokenRule(parseToken(token) as TokenParts, { name: hostId, role: '' });
-  // In this order, an interruption cannot leave an earlier token beside a new CA.
-  await writePrivate(paths.token, `${token}\n`);
-  await writePrivate(paths.authority, options.authority);
-  const grant = await client.enrol(joinToken, { hostId, tokenId, hash: rule.hash }).catch((error: Fault) => {
-    const detail = TOKEN_REFUSALS[error.reason];
-    throw detail === undefined ? error : new Fault(error.code, detail, { reason: error.reason });
+  context: JoinContext,
+): Promise<string[]> {
+  const { url, authority, proxyVariables } = options;
+  const { clock } = context;
+  const previous = readIfPresent(paths.config);
+  const saved = previous === undefined ? {} : await context.readFlags(paths.config);
+  const labels = mergeLabels(saved, options.labels);
+  checkLabels(labels, `the labels in ${paths.config}`, context);
+  const admission = await obtainToken({
+    client: new JoinClient(url, authority, proxyVariables, clock),
+    paths,
+    authority,
+    hostId: options.hostId ?? saved['hostId']?.[0],
+    joinToken: options.token,
+    clock,
   });
-  await sleep(clock, RULES_RELOAD_MS);
-  return grant;
+  const { hostId, brokers, hasNewToken } = admission;
+  const ownBrokers = findOwnBrokers(previous, saved);
+  const proxy = findProxy(url, { ...proxyVariables, url: proxyVariables.url || readSavedProxy(saved) });
+  const route = await chooseRoute(ownBrokers ?? brokers, proxy);
+  if (route.proxy !== undefined) await writePrivate(paths.proxy, `${route.proxy.href}\n`);
+  const isPortTaken = previous === undefined && (await isReachable(AGENT_HTTP_ADDRESS));
+  const text = mergeSettings(previous, {
+    'host-id': hostId,
+    ...(ownBrokers === undefined && { brokers }),
+    ...choosePathFlags(saved, paths, hasNewToken),
+    'proxy-file': route.proxy && paths.proxy,
+    ...(options.labels.length > 0 && { label: labels }),
+    ...(isPortTaken && { 'http-port': 0 }),
+  });
+  await writePrivate(paths.config, recordGrantedBrokers(text, brokers));
+  if (route.proxy === undefined) rmSync(paths.proxy, { force: true });
+  return [
+    `${hostId} ${hasNewToken ? 'has joined' : 'had already joined'} ${url.origin}`,
+    ...(ownBrokers === undefined ? [] : [`kept your brokers; the server's are ${brokers.join(', ')}`]),
+    ...route.lines,
+    `the agent's flags are in ${paths.config}`,
+  ];
 }
 
-/** A released machine joins again under its earlier id. */
-function readSavedId({ config }: AgentPaths): string | undefined {
-  return /^host-id: *"?([\w.-]+)/m.exec(readIfPresent(config) ?? '')?.[1];
+/** A root shell often lacks the variables of the first join, so their absence does not remove the proxy. */
+function readSavedProxy(saved: SavedFlags): string {
+  const [path] = saved['proxyFile'] ?? [];
+  return path === undefined ? '' : (readIfPresent(path)?.trim() ?? '');
 }
 
-async function describeUnreachable(brokers: readonly string[]): Promise<string[]> {
-  const reachable = await Promise.all(brokers.map(isReachable));
-  const blocked = brokers.filter((_, at) => reachable[at] !== true);
-  if (blocked.length === 0) return [];
-  return [`warning: cannot connect to ${blocked.join(', ')}; open these ports in the server's firewall`];
-}
-
-function conflict(detail: string): Fault {
-  return new Fault('failed_precondition', detail, { reason: 'already_joined' });
-}
-
-function tokenFault(detail: string): Fault {
-  return new Fault('invalid_argument', detail, { reason: 'join_token_invalid' });
+function checkLabels(labels: readonly string[], origin: string, { findLabelProblem }: JoinContext): void {
+  const problem = findLabelProblem(labels);
+  if (problem === undefined) return;
+  throw new Fault('invalid_argument', `correct ${origin}: ${problem}`, { reason: 'join_usage' });
 }

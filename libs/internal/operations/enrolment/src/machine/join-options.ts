@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import { JOIN_TOKEN_VARIABLE } from '../join-protocol.ts';
+import { readProxyVariables, type ProxyVariables } from './join-route.ts';
 
 export const JOIN_USAGE = `usage: node join.js URL --authority FILE [flags]
 
@@ -21,6 +22,7 @@ Enrols this machine at the ringwatch server of URL, installs the agent and start
   --dir DIR          without --systemd, the agent's folder (default: ~/.local/share/ringwatch-agent)
   --no-start         do not start the agent
 
+The join and the agent use the proxy in HTTPS_PROXY, unless NO_PROXY has the server.
 Run the command again to upgrade the agent. A machine that has joined needs no valid join token.`;
 
 const PASSWD_HOME_FIELD = 5;
@@ -33,6 +35,7 @@ export interface JoinOptions {
   readonly hostId: string | undefined;
   /** Each is `NAME=VALUE`. */
   readonly labels: readonly string[];
+  readonly proxyVariables: ProxyVariables;
   /** The agent's folder, or undefined for a systemd service. */
   readonly folder: string | undefined;
   /** For a systemd service, the default folders in which the agent may have run in a terminal before. */
@@ -61,6 +64,7 @@ export function parseJoinOptions(args: readonly string[], env: NodeJS.ProcessEnv
     token: readToken(values['token-file'], env),
     hostId: values['host-id'],
     labels,
+    proxyVariables: readProxyVariables(env),
     folder: isService ? undefined : resolve(values.dir ?? ownFolder),
     trialFolders: isService ? [ownFolder, ...listSudoFolders(env['SUDO_USER'])] : [],
     starts: values['no-start'] !== true,

@@ -3,7 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { expect, test } from 'vitest';
-import { adoptAgent, mergeSettings, pathsIn, writePrivate } from './agent-files.ts';
+import { adoptAgent, pathsIn, writePrivate } from './agent-files.ts';
+import {
+  choosePathFlags,
+  findOwnBrokers,
+  mergeLabels,
+  mergeSettings,
+  recordGrantedBrokers,
+} from './agent-flags.ts';
 import { parseJoinOptions } from './join-options.ts';
 import { withCommand } from './systemd-service.ts';
 
@@ -42,18 +49,43 @@ test("joining again replaces the generated keys in any form, and keeps the user'
   );
 });
 
+test("the operator's brokers stay, and the server's are updated", () => {
+  const text = recordGrantedBrokers(recordGrantedBrokers('', ['old:1']), ['a:1', 'b:1']);
+  expect(findOwnBrokers(text, { brokers: ['a:1', 'b:1'] })).toBeUndefined();
+  expect(findOwnBrokers(text.replaceAll('\n', '\r\n'), { brokers: ['a:1', 'b:1'] })).toBeUndefined();
+  expect(findOwnBrokers(text, { brokers: ['tunnel:1'] })).toEqual(['tunnel:1']);
+  // Release 0.4.0 writes no record.
+  expect(findOwnBrokers('brokers: ["old:1"]\n', { brokers: ['old:1'] })).toBeUndefined();
+});
+
+test("generated paths follow a copied folder, and the operator's stay", () => {
+  const generated = { tokenFile: ['/a/agent.token'], authority: ['/a/ca.pem'], dataDir: ['/a/data'] };
+  expect(choosePathFlags(generated, pathsIn('/b'), false)).toEqual({
+    'token-file': '/b/agent.token',
+    authority: '/b/ca.pem',
+    'data-dir': '/b/data',
+  });
+  const own = { tokenFile: ['/run/token'], authority: ['/etc/all.pem'], dataDir: ['/big/data'] };
+  expect(choosePathFlags(own, pathsIn('/b'), false)).toEqual({});
+  expect(choosePathFlags(own, pathsIn('/b'), true)).toEqual({ 'token-file': '/b/agent.token' });
+});
+
+test('a label of the command replaces only the saved label of its name', () => {
+  expect(mergeLabels({ label: ['rack=r1', 'role=db'] }, ['role=a=b'])).toEqual(['rack=r1', 'role=a=b']);
+});
+
 test('a service adopts the earlier agent of the same server, and only once', async () => {
   const folders = ['unused', 'foreign', 'own'].map((name) => join(folder, name));
   for (const name of ['foreign', 'own']) {
     const former = pathsIn(join(folder, name));
-    for (const file of ['token', 'authority', 'config'] as const)
-      await writePrivate(former[file], `${name} ${file}`);
+    for (const file of ['token', 'config'] as const) await writePrivate(former[file], `${name} ${file}`);
+    await writePrivate(former.authority, rootCertificates[name === 'own' ? 0 : 1]!);
   }
   const service = pathsIn(join(folder, 'service'));
-  expect(await adoptAgent(folders, service, 'own authority')).toBe(folders[2]);
+  expect(await adoptAgent(folders, service, rootCertificates[0]!)).toBe(folders[2]);
   expect(readFileSync(service.token, 'utf8')).toBe('own token');
   expect(readFileSync(service.config, 'utf8')).toBe('own config');
-  expect(await adoptAgent(folders, service, 'own authority')).toBeUndefined();
+  expect(await adoptAgent(folders, service, rootCertificates[0]!)).toBeUndefined();
 });
 
 test("the service runs this machine's Node with the unit's own arguments", () => {

@@ -16,30 +16,36 @@ export const SERVICE_PATHS: AgentPaths = {
   config: '/etc/ringwatch/agent.yaml',
   token: '/etc/ringwatch/agent/agent.token',
   authority: '/etc/ringwatch/agent/ca.pem',
+  proxy: '/etc/ringwatch/agent/proxy.url',
   data: '/var/lib/ringwatch/agent',
 };
 
 /**
- * Creates the service's user, and checks everything that could fail after the host id is taken.
+ * Creates the service's user. Call it before the host id is taken.
  * @throws {Fault} `failed_precondition`.
  */
-export function prepareService(node: string): void {
+export function prepareService(): void {
   if (process.getuid?.() !== 0)
     throw refusal('--systemd needs root; run the command in a root shell, as from "sudo -i"');
   if (!existsSync('/run/systemd/system')) throw refusal('this machine does not run systemd; omit --systemd');
   if (!succeeds('id', SERVICE))
     run('useradd', '--system', '--user-group', '--no-create-home', '--shell', '/usr/sbin/nologin', SERVICE);
-  if (!succeeds('runuser', '-u', SERVICE, '--', node, '--version'))
-    throw refusal(`the user ${SERVICE} cannot run ${node}; install Node.js outside home folders`);
+}
+
+export function canServiceRun(node: string): boolean {
+  return succeeds('runuser', '-u', SERVICE, '--', node, '--version');
 }
 
 /** The service can read its files, but cannot change them. */
 export function installService(node: string, starts: boolean): void {
-  const { program, config, token, authority } = SERVICE_PATHS;
+  const { program, config, token, authority, proxy } = SERVICE_PATHS;
+  const privatePaths = [dirname(token), config, token, authority, proxy].filter((path) => existsSync(path));
   run('chmod', '-R', 'u=rwX,go=rX', program);
+  if (!canServiceRun(node))
+    throw refusal(`the user ${SERVICE} cannot run ${node}; install Node.js 20.19 or later for all users`);
   run('chmod', '755', dirname(config));
-  run('chown', `root:${SERVICE}`, dirname(token), config, token, authority);
-  run('chmod', 'u=rwX,g=rX,o=', dirname(token), config, token, authority);
+  run('chown', `root:${SERVICE}`, ...privatePaths);
+  run('chmod', 'u=rwX,g=rX,o=', ...privatePaths);
   const unit = readFileSync(join(program, 'systemd', UNIT), 'utf8');
   writeFileSync(join('/etc/systemd/system', UNIT), withCommand(unit, [node, join(program, 'main.js')]));
   run('systemctl', 'daemon-reload');

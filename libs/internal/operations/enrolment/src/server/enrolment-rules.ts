@@ -10,7 +10,7 @@
  *
  * Tested by enrolment-model.spec.ts.
  */
-import type { AccessDocument, TokenParts, TokenRule } from '@ringwatch/access';
+import { AccessRules, type AccessDocument, type TokenParts, type TokenRule } from '@ringwatch/access';
 import { createTokenRule } from '@ringwatch/access/internal';
 import { Fault } from '@ringwatch/kernel';
 import { checkJoinableId, type EnrolRequest } from '../join-protocol.ts';
@@ -57,6 +57,16 @@ export function addJoinToken(
   // Invariant 1 also holds after a manual edit.
   const roles = { ...rules.roles, [JOIN_ROLE]: [] };
   return { ...rules, roles, tokens: { ...Object.fromEntries(kept), [id]: rule } };
+}
+
+/** Returns the expiry of a valid join token in ISO 8601, or undefined for any other text. */
+export function findJoinExpiry(rules: AccessDocument, token: string, nowMs: number): string | undefined {
+  try {
+    const { id, role } = new AccessRules(rules).identify(token, nowMs);
+    return role === JOIN_ROLE ? rules.tokens[id]?.expires : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /**

@@ -7,7 +7,8 @@ import { rootCertificates } from 'node:tls';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Enrolment, packAgent } from '../index.ts';
+import { Enrolment, packAgent, storePackage } from '../index.ts';
+import { EARLIER_PACKAGES_MAX } from './package-files.ts';
 
 const DAY_MS = 86_400_000;
 let folder: string;
@@ -65,6 +66,43 @@ test.each([
   ['a'.repeat(65), 'is invalid'],
 ])('the host id "%s" %s', async (hostId, problem) => {
   await expect(enrol((await enrolment.invite()).token, hostId)).rejects.toThrow(problem);
+});
+
+test('a saved command keeps its token while half of the lifetime remains', async () => {
+  const first = await enrolment.renewInvitation('');
+  await clock.advance(DAY_MS / 2);
+  expect(await enrolment.renewInvitation(first.command)).toEqual(first);
+  await clock.advance(1);
+  const second = await enrolment.renewInvitation(first.command);
+  expect((await enrolment.list()).tokens).toMatchObject([{ id: first.id }, { id: second.id }]);
+});
+
+test('a revoked token, and one from a clock that was ahead, are not offered again', async () => {
+  const revoked = await enrolment.invite();
+  await enrolment.revokeToken(revoked.id);
+  for (const { id, command } of [revoked, await enrolment.invite(2 * DAY_MS)])
+    expect((await enrolment.renewInvitation(command)).id).not.toBe(id);
+});
+
+test('the commands of earlier releases find their packages, up to the limit', async () => {
+  const packageFile = join(folder, 'agent.tgz');
+  const download = (id?: string): string => readFileSync(enrolment.findPackage(id), 'utf8');
+  const upgrade = async (release: number): Promise<string | undefined> => {
+    utimesSync(packageFile, release, release);
+    storePackage(packageFile, Buffer.from(`release ${release}`));
+    return /\?id=(\w+)/.exec((await enrolment.invite()).command)?.[1];
+  };
+  const first = await upgrade(1);
+  await upgrade(1);
+  const second = await upgrade(2);
+  // Commands of release 0.4.0 have no id.
+  expect(download()).toBe('package');
+  expect(download(first)).toBe('release 1');
+  expect(download(second)).toBe('release 2');
+  expect(download('../agent')).toBe('release 2');
+  for (let release = 3; release <= EARLIER_PACKAGES_MAX + 1; release++) await upgrade(release);
+  expect(download(first)).toBe('release 1');
+  expect(download()).toBe(`release ${EARLIER_PACKAGES_MAX + 1}`);
 });
 
 test('invalid access rules are never rewritten', async () => {

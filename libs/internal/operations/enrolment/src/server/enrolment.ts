@@ -1,12 +1,15 @@
 /** The server's side of joining: it creates invitations, serves the downloads, and enrols hosts. */
-import { hash, randomBytes, X509Certificate } from 'node:crypto';
+import { createHash, hash, randomBytes, X509Certificate } from 'node:crypto';
+import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { machine, type as systemName } from 'node:os';
 import { AccessRules, formatToken, parseToken, TOKEN_BYTES, type TokenParts } from '@ringwatch/access';
-import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
+import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { checkJoinableId, type EnrolRequest, type HostGrant } from '../join-protocol.ts';
 import {
   addJoinToken,
   enrolHost,
+  findJoinExpiry,
   hostOfRole,
   JOIN_ROLE,
   listEnrolment,
@@ -15,10 +18,14 @@ import {
   revokeJoinToken,
   type EnrolmentListing,
 } from './enrolment-rules.ts';
-import { formatJoinCommand } from './join-command.ts';
+import { extractJoinToken, formatJoinCommand, type OfferedRuntime } from './join-command.ts';
+import { findPackage } from './package-files.ts';
 import { RulesFile } from './rules-file.ts';
 
 export const JOIN_LIFETIME_MS = { default: 86_400_000, min: 1_000, max: 365 * 86_400_000 } as const;
+/** A saved command is offered again while its token is valid for this long. */
+const REUSE_REMAINING_MS_MIN = JOIN_LIFETIME_MS.default / 2;
+const READ_CHUNK_BYTES = 1024 * 1024;
 
 /** The addresses that machines use, and the launcher's files. */
 export interface JoinSettings {
@@ -29,6 +36,8 @@ export interface JoinSettings {
   readonly accessFile: string;
   readonly authorityFile: string;
   readonly packageFile: string;
+  /** The Node program for machines without a suitable one. */
+  readonly runtimeFile?: string | undefined;
 }
 
 export interface EnrolmentOptions extends JoinSettings {
@@ -45,28 +54,31 @@ export interface JoinInvitation {
   readonly command: string;
 }
 
-interface Downloads {
-  readonly authority: Buffer;
-  readonly package: Buffer;
-}
-
 export class Enrolment {
   readonly #options: EnrolmentOptions;
   readonly #rules: RulesFile;
-  /** The downloads need no token, so all requests share one copy. */
-  #downloads: Promise<Downloads> | undefined;
 
   constructor(options: EnrolmentOptions) {
     this.#options = options;
     this.#rules = new RulesFile(options.accessFile, options.clock);
   }
 
-  readDownloads(): Promise<Downloads> {
-    this.#downloads ??= this.#loadDownloads().catch((error: unknown) => {
-      this.#downloads = undefined;
-      throw error;
-    });
-    return this.#downloads;
+  /** Returns the CA's certificate in DER. The launcher may reissue it at any time. */
+  async readAuthority(): Promise<Buffer> {
+    return new X509Certificate(await readFile(this.#options.authorityFile)).raw;
+  }
+
+  /** Returns the file of the package that a join command requests. */
+  findPackage(id: string | undefined): string {
+    return findPackage(this.#options.packageFile, id);
+  }
+
+  /** Returns the file of the Node program. @throws {Fault} `failed_precondition`, reason `joins_off`. */
+  findRuntime(): string {
+    const { runtimeFile } = this.#options;
+    if (runtimeFile !== undefined) return runtimeFile;
+    const detail = 'this server offers no Node.js; install Node.js 20.19 or later on the machine';
+    throw new Fault('failed_precondition', detail, { reason: 'joins_off' });
   }
 
   async list(): Promise<EnrolmentListing> {
@@ -79,10 +91,19 @@ export class Enrolment {
     const token = formatToken(randomBytes(TOKEN_BYTES));
     const parts = parseToken(token) as TokenParts;
     await this.#rules.update((rules) => addJoinToken(rules, parts, nowMs + lifetimeMs, nowMs));
-    const { authority, package: archive } = await this.readDownloads();
-    const digests = { fingerprint: hash('sha256', authority), checksum: hash('sha256', archive) };
-    const command = formatJoinCommand({ url: this.#options.url, token, ...digests });
-    return { id: parts.id, token, expires: new Date(nowMs + lifetimeMs).toISOString(), command };
+    return this.#createInvitation(token, new Date(nowMs + lifetimeMs).toISOString());
+  }
+
+  /** Returns a current command with the token of `savedCommand`, or with a new token if that ends soon. */
+  async renewInvitation(savedCommand: string): Promise<JoinInvitation> {
+    const token = extractJoinToken(savedCommand) ?? '';
+    const rules = await this.#rules.read();
+    const expires = findJoinExpiry(rules, token, this.#options.clock.nowMs());
+    if (expires === undefined) return this.invite();
+    const remainingMs = Date.parse(expires) - this.#options.clock.nowMs();
+    // A longer validity than the default is the result of a wrong clock.
+    const isReusable = remainingMs >= REUSE_REMAINING_MS_MIN && remainingMs <= JOIN_LIFETIME_MS.default;
+    return isReusable ? this.#createInvitation(token, expires) : this.invite();
   }
 
   /**
@@ -128,11 +149,37 @@ export class Enrolment {
     return this.#rules.update((rules) => releaseHost(rules, hostId, this.#options.clock.nowMs()));
   }
 
-  async #loadDownloads(): Promise<Downloads> {
-    const { authorityFile, packageFile } = this.#options;
-    const authority = new X509Certificate(await readFile(authorityFile)).raw;
-    return { authority, package: await readFile(packageFile) };
+  async #createInvitation(token: string, expires: string): Promise<JoinInvitation> {
+    const { url, packageFile } = this.#options;
+    const command = formatJoinCommand({
+      url,
+      token,
+      fingerprint: hash('sha256', await this.readAuthority()),
+      checksum: await hashFile(packageFile),
+      runtime: await this.#describeRuntime(),
+    });
+    return { id: (parseToken(token) as TokenParts).id, token, expires, command };
   }
+
+  /** A package manager may replace or remove the program while the server runs. */
+  async #describeRuntime(): Promise<OfferedRuntime | undefined> {
+    const { runtimeFile, logger } = this.#options;
+    if (runtimeFile === undefined) return undefined;
+    try {
+      return { platform: `${systemName()}-${machine()}`, checksum: await hashFile(runtimeFile) };
+    } catch (error) {
+      logger.warn({ detail: toFault(error).detail }, 'cannot offer Node.js to joining machines');
+      return undefined;
+    }
+  }
+}
+
+/** Returns the SHA-256 in hex. */
+async function hashFile(path: string): Promise<string> {
+  const digest = createHash('sha256');
+  const chunks: AsyncIterable<Buffer> = createReadStream(path, { highWaterMark: READ_CHUNK_BYTES });
+  for await (const chunk of chunks) digest.update(chunk);
+  return digest.digest('hex');
 }
 
 /** @throws {Fault} `permission_denied`, reason `not_a_join_token`. */
