@@ -32,6 +32,7 @@ import { withoutSecrets } from './server-urls.ts';
 import { LocalServices } from './services/local-services.ts';
 import { findServicePrograms } from './services/service-programs.ts';
 import { recordExternalServers } from './services/services-option.ts';
+import { describeTakenSettings, saveSettings } from './settings/save-settings.ts';
 import { recordSingle } from './single-marker.ts';
 import { shareProcess } from './single-plan.ts';
 import { parseStartOptions, type StartOptions } from './start-options.ts';
@@ -56,7 +57,9 @@ export async function launch(invocation: Invocation): Promise<void> {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const parent = process.ppid;
   const { node, bundle } = invocation;
-  const given = await addPrometheusConfig(readOptions(invocation));
+  const read = readOptions(invocation);
+  if (read.taken !== undefined) console.error(`ringwatch: ${describeTakenSettings(read.data, read.taken)}`);
+  const given = await addPrometheusConfig(read);
   if (process.env['RINGWATCH_CONFIG'])
     console.error('ringwatch: start ignores RINGWATCH_CONFIG, because a file configures a single process');
   for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
@@ -86,6 +89,8 @@ export async function launch(invocation: Invocation): Promise<void> {
   recordSingle(data, options.single);
   recordExternalServers(data, given);
   createWatchedFiles(data);
+  if (given.toSave !== undefined)
+    for (const line of await saveSettings(data, given.toSave, process.env)) console.error(`ringwatch: ${line}`);
   const listenWarning = await recordListeners(data, endpoints, before);
   secured?.keepRenewing();
   const credentials = secured?.readCredentials();
@@ -202,11 +207,12 @@ async function addPrometheusConfig(options: StartOptions): Promise<StartOptions>
   );
 }
 
-async function requireServers({ redis, configRedis, consul }: StartOptions): Promise<void> {
+async function requireServers({ redis, configRedis, consul, taken }: StartOptions): Promise<void> {
+  const omit = (name: string): string => (taken?.includes(name) ? `give --unset ${name}` : `omit --${name}`);
   for (const [kind, url, alternative] of [
-    ['Redis', redis, 'omit --redis to use the embedded store'],
-    ['Redis', configRedis, 'omit --config-redis-url (RINGWATCH_CONFIG_REDIS_URL)'],
-    ['Consul', consul, 'omit --consul to use the embedded store'],
+    ['Redis', redis, `${omit('redis')} to use the embedded store`],
+    ['Redis', configRedis, `${omit('config-redis-url')} (RINGWATCH_CONFIG_REDIS_URL)`],
+    ['Consul', consul, `${omit('consul')} to use the embedded store`],
   ] as const) {
     if (url === undefined) continue;
     const refusal = await serverRefusal(kind, url, consulSecretsOf(process.env));

@@ -1,13 +1,15 @@
-/** The flags and variables of the launcher. */
+/** Validates the flags, variables and saved settings of the launcher. */
 import { join, resolve, sep } from 'node:path';
-import { parseArgs } from 'node:util';
 import { brokersIn, hasCluster } from './data-folder.ts';
 import { parseListenOption, type ListenOption } from './listen/listen-option.ts';
 import { BROKERS_MAX } from './ports.ts';
 import { urlRefusal, type ServerKind } from './server-urls.ts';
-import { chooseServicesMode, withDefaultServicesMode } from './services/services-option.ts';
+import { chooseServicesMode } from './services/services-option.ts';
 import type { ServicesMode } from './services/services-state.ts';
+import { listSettingsToSave, readVariables, takeSavedSettings } from './settings/choose-settings.ts';
+import { describeTakenSettings } from './settings/save-settings.ts';
 import { isSingleFolder } from './single-marker.ts';
+import { parseStartFlags, type Settings, type StartFlags } from './start-flags.ts';
 
 export interface StartOptions {
   readonly brokers: number;
@@ -37,29 +39,11 @@ export interface StartOptions {
   /** Each is `NAME=VALUE`. */
   readonly externalLabels?: readonly string[];
   readonly json?: boolean;
+  /** The names of the settings that came from the data folder's file, if there are any. */
+  readonly taken?: readonly string[];
+  /** Set by `--save`. */
+  readonly toSave?: Settings;
 }
-
-export const START_OPTIONS = {
-  'port-base': { type: 'string' },
-  brokers: { type: 'string' },
-  single: { type: 'boolean' },
-  'with-services': { type: 'string' },
-  listen: { type: 'string' },
-  advertise: { type: 'string' },
-  demo: { type: 'string' },
-  redis: { type: 'string' },
-  'config-redis-url': { type: 'string' },
-  consul: { type: 'string' },
-  data: { type: 'string' },
-  'alertmanager-url': { type: 'string', multiple: true },
-  'webhook-url': { type: 'string', multiple: true },
-  receivers: { type: 'string' },
-  'prometheus-config': { type: 'string' },
-  scrape: { type: 'string', multiple: true },
-  json: { type: 'boolean' },
-  help: { type: 'boolean', short: 'h' },
-  version: { type: 'boolean' },
-} as const;
 
 const BROKER_COUNTS = [1, 3, 5];
 const BROKERS_DEFAULT = 3;
@@ -74,13 +58,33 @@ export function parseStartOptions(
   env: NodeJS.ProcessEnv,
   cwd: string,
 ): StartOptions | 'help' | 'version' {
-  const { values } = parseArgs({
-    args: withDefaultServicesMode(args),
-    options: START_OPTIONS,
-  });
-  if (values.help) return 'help';
-  if (values.version) return 'version';
-  const data = dataFolder(values.data, cwd);
+  const flags = parseStartFlags(args);
+  if (flags.help) return 'help';
+  if (flags.version) return 'version';
+  const data = dataFolder(flags.data, cwd);
+  const saved = takeSavedSettings(flags, env, data);
+  const taken = Object.keys(saved);
+  // A variable is saved as its flag, so it must be valid as one.
+  const values = { ...saved, ...(flags.save === true && readVariables(env)), ...flags };
+  try {
+    return {
+      ...toOptions(values, env, { cwd, data }),
+      ...(taken.length > 0 && { taken }),
+      ...(flags.save === true && { toSave: listSettingsToSave(values, cwd) }),
+    };
+  } catch (error) {
+    if (taken.length === 0) throw error;
+    const source = `${describeTakenSettings(data, taken)}; --unset NAME omits one`;
+    throw new Error(`${(error as Error).message}
+${source}`, { cause: error });
+  }
+}
+
+function toOptions(
+  values: StartFlags,
+  env: NodeJS.ProcessEnv,
+  { cwd, data }: { readonly cwd: string; readonly data: string },
+): StartOptions {
   const receivers = values.receivers ?? (env['RINGWATCH_RECEIVERS'] || undefined);
   const prometheusConfig = values['prometheus-config'] ?? (env['RINGWATCH_PROMETHEUS_CONFIG'] || undefined);
   const urls = {

@@ -267,6 +267,16 @@ describe('the Add page', { tags: ['chromium'] }, () => {
   testAddPage({ pageUrl: () => system.url, folder: root, data, shell });
 });
 
+test('after --save, a start without the flags stays secured, and names its settings', async () => {
+  await start('--listen', ADDRESS, '--webhook-url', 'http://127.0.0.1:9/hush', '--save');
+  const { url } = system;
+  await start();
+  expect(system.url).toBe(url);
+  expect(system.output()).toContain(`settings from ${join(data, 'start.yml')}: listen, webhook-url`);
+  expect(await statusOf(hostname())).toBeDefined();
+  expect(readFileSync(join(data, 'start.yml'), 'utf8') + system.output()).not.toContain('hush');
+});
+
 test('no log has a secret', () => {
   const logs = readdirSync(data).filter((name) => name.endsWith('.log'));
   expect(logs).toHaveLength(4);

@@ -1,0 +1,108 @@
+/** The file `start.yml` of a data folder, and its secret values in `secrets/start.yml`. */
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { decodeText } from '@ringwatch/kernel/internal/text';
+import { replaceFile } from '@ringwatch/kernel/system';
+import { YamlTree, type Entry } from '@ringwatch/yaml-tree';
+import { isSettingName, SETTING_FLAGS, SETTING_NAMES, type SettingName, type Settings } from '../start-flags.ts';
+
+const FILE = 'start.yml';
+const BYTES_MAX = 1024 * 1024;
+/** The value that refers to the file of secrets. */
+const SECRET = '(secret)';
+const HEADER = `# The flags of "ringwatch start" for this folder. A flag or a variable overrides its setting.
+# "ringwatch start --save" rewrites this file. A value ${SECRET} is in secrets/${FILE}.
+`;
+const SECRETS_HEADER = `# The secret values of ../${FILE}.\n`;
+/** A URL has its credentials before an at sign, or in its query. */
+const URL_WITH_SECRET = /:\/\/.*[@?]/s;
+
+type Value = NonNullable<Settings[SettingName]>;
+
+export function settingsFileIn(data: string): string {
+  return join(data, FILE);
+}
+
+/**
+ * @param isWanted only these settings are returned, so that the others need no secret.
+ * @throws an error that names the file and the line.
+ */
+export function readSettings(data: string, isWanted: (name: SettingName) => boolean): Settings {
+  const path = settingsFileIn(data);
+  const wanted = [...readValues(path)].filter(([name]) => isWanted(name));
+  const secrets = wanted.some(([, value]) => isReference(value)) ? readValues(secretsFileIn(data)) : undefined;
+  const resolve = (name: SettingName): Value => {
+    const secret = secrets?.get(name);
+    if (secret !== undefined) return secret;
+    throw new Error(
+      `cannot read the setting ${name} of ${path}: ${secretsFileIn(data)} lacks its secret value. ` +
+        `Restore that file, or give --${name} with --save.`,
+    );
+  };
+  return Object.fromEntries(wanted.map(([name, value]) => [name, isReference(value) ? resolve(name) : value]));
+}
+
+export async function writeSettings(data: string, settings: Settings): Promise<void> {
+  const entries = Object.entries(settings) as [SettingName, Value][];
+  const secrets = entries.filter(([name, value]) => isSecret(name, value));
+  const secretsFile = secretsFileIn(data);
+  if (secrets.length > 0) {
+    mkdirSync(dirname(secretsFile), { recursive: true, mode: 0o700 });
+    await replaceFile(secretsFile, SECRETS_HEADER + formatValues(secrets));
+  }
+  const shown = entries.map(([name, value]) => [name, isSecret(name, value) ? SECRET : value] as const);
+  await replaceFile(settingsFileIn(data), HEADER + formatValues(shown));
+  if (secrets.length === 0) rmSync(secretsFile, { force: true });
+}
+
+function secretsFileIn(data: string): string {
+  return join(data, 'secrets', FILE);
+}
+
+/** The path of a webhook is often its only credential. */
+function isSecret(name: SettingName, value: Value): boolean {
+  return name === 'webhook-url' || [value].flat().some((text) => URL_WITH_SECRET.test(String(text)));
+}
+
+function isReference(value: Value): boolean {
+  return String(value) === SECRET;
+}
+
+/** JSON is valid YAML. */
+function formatValues(entries: readonly (readonly [SettingName, Value])[]): string {
+  return entries.map(([name, value]) => `${name}: ${JSON.stringify(value)}\n`).join('');
+}
+
+function readValues(path: string): Map<SettingName, Value> {
+  const values = new Map<SettingName, Value>();
+  if (!existsSync(path)) return values;
+  const tree = new YamlTree(readText(path));
+  const [root, second] = tree.roots;
+  if (second !== undefined) tree.fail(second.line, 'the file has a second document; remove its line "---"');
+  for (const [name, entry] of tree.fields(root, 'the file')) {
+    if (!isSettingName(name))
+      tree.fail(entry.line, `unknown setting ${JSON.stringify(name)}; expected ${SETTING_NAMES.join(', ')}`);
+    else if (!tree.isEmpty(entry)) values.set(name, readValue(tree, name, entry));
+  }
+  const [error] = tree.errors;
+  if (error !== undefined) throw new Error(`${path}:${error.line}: ${error.message}`);
+  return values;
+}
+
+function readText(path: string): string {
+  try {
+    if (statSync(path).size > BYTES_MAX) throw new Error(`it exceeds the limit of ${BYTES_MAX} bytes`);
+    return decodeText(readFileSync(path), { source: FILE });
+  } catch (error) {
+    throw new Error(`cannot read ${path}: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+function readValue(tree: YamlTree, name: SettingName, entry: Entry): Value {
+  const flag = SETTING_FLAGS[name];
+  if ('multiple' in flag) return tree.texts(entry, name);
+  const text = tree.text(entry, name);
+  if (flag.type === 'string') return text;
+  if (text !== 'true' && text !== 'false') tree.fail(entry.line, `${name} must be true or false`);
+  return text === 'true';
+}
