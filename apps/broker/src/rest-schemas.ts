@@ -176,6 +176,9 @@ export const statusAnswer = z
     hostRetentionWarning: z.string().optional().meta({
       description: 'Present if --host-retention-ms is shorter than the history retention',
     }),
+    keySpaceWarning: z.string().optional().meta({
+      description: 'Present while another ringwatch system writes the same Redis database',
+    }),
     defaults: z
       .object({
         nodeExporterAliases: z.boolean(),

@@ -38,6 +38,7 @@ export class BrokerStatus {
     private readonly stores: {
       readonly store: MetricsStore;
       readonly storeSwitch?: Pick<StoreSwitch, 'describe' | 'phase'>;
+      readonly keySpace?: { readonly warning: string | undefined } | undefined;
     },
     private readonly settings: SettingsHolder,
     private readonly readAlerts: () => ControlState['alerts'],
@@ -82,6 +83,7 @@ export class BrokerStatus {
       warnings: listSystemWarnings(this.readAlerts()),
       store: this.stores.store.kind,
       storeSwitch: this.stores.storeSwitch?.describe(),
+      keySpaceWarning: this.stores.keySpace?.warning,
       effectiveRetentionMs: this.#retention.effectiveMs,
       capacity: this.#capacity.read(),
       hostRetentionWarning: describeShortHostRetention(this.settings, this.options.hostRetentionMs),

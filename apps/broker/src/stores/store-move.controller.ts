@@ -28,6 +28,9 @@ const statusResponse = z.object({
   basis: z.string().meta({ description: 'A digest of the Redis servers and the members' }),
   partitionCount: z.int(),
   hasBegun: z.boolean(),
+  hasEarlierHistory: z.boolean().optional().meta({
+    description: 'True if Redis has the history that the embedded store lacks',
+  }),
   replicas: z.array(replica),
   destinations: z.array(z.object({ cluster: z.string(), primaries: z.array(primary) })),
 });

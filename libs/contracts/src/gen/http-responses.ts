@@ -706,6 +706,8 @@ export interface BrokerResponses {
     }>;
     /** Present if --host-retention-ms is shorter than the history retention */
     readonly hostRetentionWarning?: string;
+    /** Present while another ringwatch system writes the same Redis database */
+    readonly keySpaceWarning?: string;
     /** The values that this broker uses where a configuration document sets none */
     readonly defaults?: {
       readonly nodeExporterAliases: boolean;
@@ -794,6 +796,8 @@ export interface BrokerResponses {
     readonly basis: string;
     readonly partitionCount: number;
     readonly hasBegun: boolean;
+    /** True if Redis has the history that the embedded store lacks */
+    readonly hasEarlierHistory?: boolean;
     readonly replicas: ReadonlyArray<{
       readonly partition: number;
       readonly hosts: number;

@@ -31,6 +31,7 @@ import { createRouting, type Routing } from '../routing/routing.ts';
 import { listFullStores } from '../routing/write-availability.ts';
 import type { StoreSwitch } from '../store-switch/store-switch.ts';
 import { withPeerNames } from '../membership/peer-logger.ts';
+import type { KeySpaceWatch } from './key-space-watch.ts';
 import { startMigration } from './legacy/start-migration.ts';
 import { LogGuards } from './log-guards.ts';
 import { openControlLog } from './open-control-log.ts';
@@ -60,6 +61,7 @@ export interface OpenedPartitions {
   readonly retentionAdmin: RetentionAdmin;
   /** Undefined without Redis. */
   readonly clusters: StorageClusters | undefined;
+  readonly keySpace: KeySpaceWatch | undefined;
   readonly corruption: CorruptionLog;
   readonly losses: ClusterLosses;
   readonly memory: MemoryPlan;
@@ -220,6 +222,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
         nodeId,
       }),
       clusters,
+      keySpace: stores.keySpace,
       corruption,
       losses,
       memory,

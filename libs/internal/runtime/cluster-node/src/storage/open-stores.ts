@@ -16,6 +16,7 @@ import { CorruptionLog } from '../losses/corruption-log.ts';
 import { resolveBucket } from '../settings/resolve-bucket.ts';
 import { deleteStoreFolder, storeFolderIn, StoreRecord } from '../store-switch/store-record.ts';
 import type { SwitchedStores } from '../store-switch/store-switch.ts';
+import { KeySpaceWatch } from './key-space-watch.ts';
 import type { LogGuards } from './log-guards.ts';
 import { openBackends } from './open-backends.ts';
 import type { StorageOptions } from './storage-options.ts';
@@ -29,6 +30,8 @@ export interface OpenedStores extends Pick<StoreBackend, 'clusters' | 'lifetimes
   readonly shared: SharedHistory;
   readonly corruption: CorruptionLog;
   readonly switched: SwitchedStores;
+  /** Undefined without Redis. */
+  readonly keySpace: KeySpaceWatch | undefined;
   /** Call it with each new replica, before that replica reads or writes its targets. */
   readonly attach: (partition: number, replica: PartitionReplica) => void;
   /** Returns a partition's target in a storage tier, by default the main tier. */
@@ -102,8 +105,11 @@ export async function openStores(options: StorageOptions, guards: LogGuards): Pr
       await deleteStoreFolder(storeFolderIn(config.dataDir));
     },
   };
+  const readWriters = clusters && (() => clusters.get(MAIN_STORAGE_KEY).store.readWriters());
+  const keySpace = readWriters && new KeySpaceWatch({ clusterId, readWriters, clock: systemClock, logger });
   return {
     current,
+    keySpace,
     blocks,
     shared,
     clusters,
@@ -120,6 +126,7 @@ export async function openStores(options: StorageOptions, guards: LogGuards): Pr
         build(partition, redisTargetParts(undefined, clusters, tier, { ...scope, partition }))),
     lifetimesOf: (tier) => current().lifetimesOf(tier),
     closeStores: async () => {
+      keySpace?.stop();
       await closeFirst();
       await next?.close();
       await buckets.close();

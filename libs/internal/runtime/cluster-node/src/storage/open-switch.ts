@@ -16,7 +16,7 @@ interface SwitchParts extends Pick<OpenedStores, 'switched' | 'mirrorAt'> {
 
 interface OpenedSwitch {
   readonly storeSwitch: StoreSwitch;
-  readonly nextStore: (partition: number) => NextStore | undefined;
+  readonly nextStore: (partition: number) => NextStore;
 }
 
 /** @throws {Fault} without Redis after the switch. Raft is then closed. */
@@ -36,11 +36,10 @@ export async function openSwitch(
       clock: systemClock,
       logger,
     });
-    const nextStore: OpenedSwitch['nextStore'] = (partition) =>
-      mirrorAt && {
-        mirrorOf: (tier) => mirrorAt(partition, tier),
-        beforeStart: (state) => storeSwitch.checkLog(state),
-      };
+    const nextStore: OpenedSwitch['nextStore'] = (partition) => ({
+      mirrorOf: mirrorAt && ((tier) => mirrorAt(partition, tier)),
+      beforeStart: (state) => storeSwitch.checkLog(state),
+    });
     return { storeSwitch, nextStore };
   } catch (error) {
     await raft.close();

@@ -15,6 +15,7 @@ import { hasPendingDeletion, HostCopy, type SealedHistory } from '@ringwatch/sea
 import type { MovePass } from './move-passes.ts';
 
 const FLUSH_WAIT_MS = 10_000;
+const PROBED_HOSTS_MAX = 16;
 
 export interface ReplicaMoveOptions {
   readonly partition: number;
@@ -57,6 +58,19 @@ export class ReplicaMove {
     return lostUntil === undefined
       ? undefined
       : `history up to ${new Date(lostUntil * 1_000).toISOString()} is missing`;
+  }
+
+  /** Returns whether Redis has reports from the time of the {@link gap}. */
+  async isGapInRedis(): Promise<boolean> {
+    const { lostUntil } = this.options.replica.flush;
+    if (lostUntil === undefined) return false;
+    for (const { hostId } of [...this.#state.hosts.values()].slice(0, PROBED_HOSTS_MAX)) {
+      for (const tier of this.#state.routes.tiersAt(hostId, Infinity)) {
+        const { reports } = await this.#mirror.targetOf(tier).range(hostId, 0, lostUntil, 1);
+        if (reports.length > 0) return true;
+      }
+    }
+    return false;
   }
 
   /** The storage cluster of each host. */

@@ -56,6 +56,8 @@ export interface MoveStatus {
   readonly basis: string;
   readonly partitionCount: number;
   readonly hasBegun: boolean;
+  /** True if Redis has the history that the embedded store lacks, as after a start without Redis. */
+  readonly hasEarlierHistory: boolean;
   readonly replicas: ReplicaProgress[];
   readonly destinations: { cluster: string; primaries: PrimaryFacts[] }[];
 }
@@ -94,6 +96,9 @@ export class StoreMove {
   async status(): Promise<MoveStatus> {
     const { partitions, history } = this.options;
     const survey = await this.#survey();
+    const gapsInRedis = await Promise.all(survey.replicas.map(({ move }) => move.isGapInRedis()));
+    // A start without Redis affects all partitions, also those that have only imported series.
+    const hasEarlierHistory = gapsInRedis.includes(true);
     const replicas = survey.replicas.map((replica): ReplicaProgress => {
       const { partition, hostClusters, gap } = replica.move;
       const pass = this.#passOf(replica);
@@ -106,7 +111,7 @@ export class StoreMove {
         remainingHosts: replica.move.listRemaining(pass).length,
         bytes: Object.fromEntries(bytes),
         isVerified: pass?.isDone ?? false,
-        problem: pass?.problem ?? gap,
+        problem: pass?.problem ?? (hasEarlierHistory ? undefined : gap),
       };
     });
     const destinations = survey.destinations.map(({ cluster, primaries }) => ({ cluster, primaries }));
@@ -114,6 +119,7 @@ export class StoreMove {
       basis: survey.basis,
       partitionCount: partitions.count,
       hasBegun: this.passes.byPartition.size > 0,
+      hasEarlierHistory,
       replicas,
       destinations,
     };

@@ -11,7 +11,7 @@ import { REDIS_FLAG } from './switch-obstacles.ts';
 
 const STORE_ENTRIES = [BLOCKS_FOLDER, 'compacting', 'data.mdb', 'lock.mdb'];
 
-/** `stale`: the cluster uses Redis without a switch, and has left its embedded store behind. */
+/** `stale`: the cluster uses Redis without a switch, so an embedded store would lack its history. */
 const recordSchema = z.object({ version: z.literal(1), phase: z.enum(['both', 'moved', 'redis', 'stale']) });
 
 export type RecordedPhase = z.output<typeof recordSchema>['phase'];
@@ -47,7 +47,7 @@ export class StoreRecord {
 
   /**
    * Decides whether the broker starts on its embedded store.
-   * @throws {Fault} `failed_precondition` without Redis after the switch.
+   * @throws {Fault} `failed_precondition` without Redis, if the history is there.
    */
   async startsEmbedded({
     storeFolder,
@@ -55,10 +55,6 @@ export class StoreRecord {
     isNewLog,
     hasEmbeddedPeer,
   }: StartConditions): Promise<boolean> {
-    if (!hasRedis && this.phase === 'stale') {
-      await rm(this.path);
-      this.phase = undefined;
-    }
     if (!hasRedis && this.phase !== undefined) throw redisRequired(this.phase);
     if (!hasRedis) return true;
     if (this.phase !== undefined) return this.phase === 'both';
@@ -88,10 +84,11 @@ export function redisRequired(phase: RecordedPhase | StorePhase): Fault {
     phase === 'both'
       ? 'Until `ringwatch store move` has run, the embedded store has all history, and an empty Redis can ' +
         'replace a lost one'
-      : 'The history has moved to that Redis';
+      : `The history ${phase === 'stale' ? 'is in' : 'has moved to'} that Redis`;
   const detail =
-    `cannot run without Redis: this cluster has switched to it; set ${REDIS_FLAG}, or pass --redis to ` +
-    `ringwatch start. ${history}. See docs/operations/change-store.md#go-back`;
+    `cannot run without Redis: this cluster ${phase === 'stale' ? 'uses' : 'has switched to'} it; ` +
+    `set ${REDIS_FLAG}, or pass --redis URL --save to ringwatch start. ${history}. ` +
+    'See docs/operations/change-store.md#go-back';
   return new Fault('failed_precondition', detail, { reason: 'redis_required' });
 }
 

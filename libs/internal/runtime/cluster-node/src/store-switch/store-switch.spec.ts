@@ -217,6 +217,19 @@ test.each([
   expect(intact).toMatchObject({ readsEmbedded: !isStale, isDeleted: false });
   expect(intact.phase).toBe(isStale ? 'stale' : undefined);
   expect(corrupt.fatal).toBe(isStale ? undefined : embeddedFault);
+  const flagless = await cluster.restart('c', {});
+  flagless.own.checkLog(state);
+  expect(flagless.fatal?.reason).toBe(isStale ? 'redis_required' : undefined);
+});
+
+test.each([
+  ['one', 'stale'],
+  ['down', undefined],
+])('a broker that starts on the Redis %j records %j', async (redis, phase) => {
+  const cluster = new Cluster();
+  const broker = await cluster.restart('a', { redis, readsEmbedded: false });
+  await cluster.clock.advance(2_000);
+  expect(broker.phase).toBe(phase);
 });
 
 function createDataDir() {
@@ -228,7 +241,7 @@ function createDataDir() {
   return { dataDir, storeFolder };
 }
 
-test('a stale store is used again without Redis, and a moved store is not', async () => {
+test('neither a stale store nor a moved store is used without Redis', async () => {
   const { dataDir, storeFolder } = createDataDir();
   const start = async (hasRedis: boolean, isNewLog = false) => {
     const record = await StoreRecord.open(dataDir);
@@ -236,8 +249,7 @@ test('a stale store is used again without Redis, and a moved store is not', asyn
   };
   expect(await start(true, true)).toBe(false);
   expect(await start(true)).toBe(false);
-  expect(await start(false)).toBe(true);
-  expect(await start(true)).toBe(true);
+  await expect(start(false)).rejects.toThrow('pass --redis URL --save');
   await (await StoreRecord.open(dataDir)).save('moved');
   expect(await start(true)).toBe(false);
   await expect(start(false)).rejects.toMatchObject({ reason: 'redis_required' });

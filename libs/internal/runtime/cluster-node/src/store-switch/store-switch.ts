@@ -3,7 +3,7 @@
  *
  * 1. The control leader commits the switch once every member reports the same Redis.
  * 2. A broker reports its Redis only after its logs have shown that its embedded store is not stale.
- * 3. A broker never runs without a store that the committed phase needs.
+ * 3. A broker never runs without a store that the committed phase, or its logs, need.
  * 4. The embedded store is deleted only in the phase `redis`, and after that phase is saved.
  *
  * Tested by store-switch.spec.ts.
@@ -113,11 +113,11 @@ export class StoreSwitch {
   }
 
   /**
-   * Call it when a replica has caught up, before it writes. Up to release 0.3.0, a cluster changed to Redis
-   * without a switch. Only its logs show that: their latest leader has written Redis.
+   * Call it when a replica has caught up, before it writes. Earlier releases used Redis without a switch or a
+   * record. Only their logs show that: the latest leader has written Redis.
    */
   checkLog(state: PartitionState): void {
-    const { readsEmbedded, embeddedFault, cutOver, control, onFatal, logger } = this.options;
+    const { readsEmbedded, embeddedFault, identifyRedis, cutOver, control, onFatal, logger } = this.options;
     const hasEmbedded = readsEmbedded() || embeddedFault !== undefined;
     if (!hasEmbedded || this.#isStale || this.#committed !== undefined || state.storeSwitch !== undefined)
       return;
@@ -125,6 +125,11 @@ export class StoreSwitch {
     const isLedLocally = hasLayouts && state.settings.storage?.layout === undefined;
     if (state.targets.size === 0 || isLedLocally) {
       if (embeddedFault !== undefined) onFatal(embeddedFault);
+      return;
+    }
+    if (identifyRedis === undefined) {
+      // Without layouts, the log does not show a later return to the embedded store.
+      if (hasLayouts) onFatal(redisRequired('stale'));
       return;
     }
     logger.info({}, 'the cluster already uses Redis; ignoring the embedded store');
@@ -156,10 +161,12 @@ export class StoreSwitch {
   }
 
   get #hasWork(): boolean {
-    const { phase: saved } = this.options.record;
+    const { record, readsEmbedded, embeddedFault } = this.options;
+    const { phase: saved } = record;
+    const usesOnlyRedis = this.#isStale || (!readsEmbedded() && embeddedFault === undefined);
     if (this.#stop.signal.aborted) return false;
     if (this.report !== undefined) return true;
-    if (this.#committed === undefined) return this.#isStale && saved !== 'stale';
+    if (this.#committed === undefined) return usesOnlyRedis && saved !== 'stale';
     if (this.#committed === 'redis') return !this.#isDeleted;
     return saved !== 'moved' && saved !== 'redis';
   }
@@ -228,13 +235,20 @@ export class StoreSwitch {
   async #leaveEmbedded(): Promise<void> {
     const { record, deleteEmbedded } = this.options;
     const committed = this.#committed;
-    if (committed === undefined) return record.save('stale');
+    if (committed === undefined) return this.#recordRedis();
     if (committed !== 'moved' && committed !== 'redis') return this.#requireEmbedded();
     await record.save(committed);
     if (committed === 'moved') return;
     await this.#cutOver;
     await deleteEmbedded();
     this.#isDeleted = true;
+  }
+
+  /** A Redis that was never reached has no history, so its flag may still be removed. */
+  async #recordRedis(): Promise<void> {
+    const { identifyRedis, record } = this.options;
+    if (!this.#isStale) await identifyRedis?.();
+    if (this.#committed === undefined && !this.#stop.signal.aborted) await record.save('stale');
   }
 
   /** Invariant 3, for a broker that has started without its embedded store while no peer responded. */

@@ -21,6 +21,7 @@ import {
   type WriteOptions,
   type WriteOutcome,
 } from '../index.ts';
+import type { KeySpaceWriters } from '../redis/key-space-writers.ts';
 import type { MoveDestination } from '../redis/move-destination.ts';
 import type { SettledWindows } from '../redis/settled-windows.ts';
 import type { ClusterSettings, StorageCluster } from './ports.ts';
@@ -123,6 +124,13 @@ export class ConfiguredStore implements MetricsStore {
     const store = this.#open;
     assert(store instanceof RedisStore, 'the destination of a move is the raw tier of a Redis');
     return store.destination;
+  }
+
+  /** Only the raw tier has it. */
+  readWriters(): Promise<KeySpaceWriters> {
+    const store = this.#open;
+    assert(store instanceof RedisStore, 'the raw tier of a Redis reads its watermarks');
+    return store.readWriters();
   }
 
   get lifetimes(): StoredLifetimes {

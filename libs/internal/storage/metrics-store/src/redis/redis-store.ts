@@ -43,6 +43,7 @@ import {
 } from '../metrics-store.ts';
 import { ignoreWrongType, RedisHosts } from './redis-hosts.ts';
 import { RedisLink, type RedisLinkOptions } from './redis-link.ts';
+import { readKeySpaceWriters, type KeySpaceWriters } from './key-space-writers.ts';
 import { MoveDestination } from './move-destination.ts';
 import { ReportCodec, type CodecName } from './report-codec.ts';
 import { ReportReader } from './report-reader.ts';
@@ -103,6 +104,11 @@ export class RedisStore implements MetricsStore {
   /** Reads INFO from every primary. @throws {Fault} if one does not respond. */
   readServers(): Promise<readonly ServerInfo[]> {
     return this.#link.readServers();
+  }
+
+  /** @internal */
+  readWriters(): Promise<KeySpaceWriters> {
+    return readKeySpaceWriters(this.#link.client, this.#link.keys);
   }
 
   async write(reports: readonly Report[], options: WriteOptions): Promise<readonly WriteOutcome[]> {

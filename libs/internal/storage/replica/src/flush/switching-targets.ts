@@ -17,8 +17,8 @@ import { Targets } from './targets.ts';
 
 /** The shared store to which a replica with a local store may switch. */
 export interface NextStore {
-  /** Returns a target that knows nothing of the local store's blocks. */
-  readonly mirrorOf: (tier: string) => Target;
+  /** Returns a target that knows nothing of the local store's blocks. Undefined without a shared store. */
+  readonly mirrorOf: ((tier: string) => Target) | undefined;
   /** Called when the replica has caught up with its log, before it writes. It may cut the replica over. */
   readonly beforeStart: (state: PartitionState) => void;
 }
@@ -125,13 +125,14 @@ export class SwitchingTargets extends Targets {
 
   #openMirror(): void {
     const { state, clock, nowMs } = this.#options;
-    const next = this.#next;
+    const mirrorOf = this.#next?.mirrorOf;
     const switched = state.storeSwitch;
-    if (next === undefined || switched === undefined || this.isShared || this.#mirror !== undefined) return;
+    if (mirrorOf === undefined || switched === undefined) return;
+    if (this.isShared || this.#mirror !== undefined) return;
     const others = (tier: string): Target => {
       const lostUntil = (): number => this.#mirror?.markOf(tier)?.lostUntil ?? 0;
       const lacksUntilMs = (): number => Math.max(switched.untilMs, lostUntil() * 1_000);
-      return keepFirstValues(next.mirrorOf(tier), {
+      return keepFirstValues(mirrorOf(tier), {
         local: this,
         state,
         clock,
