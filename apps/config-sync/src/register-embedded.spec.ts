@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { configSyncConfig } from './config.ts';
 import { startConfigSync } from './start-config-sync.ts';
 
-test('the embedded store lists config-sync at the ports of its latest start, and a finder remembers them', async () => {
+test('the embedded store lists the latest ports of config-sync, and a finder remembers them', async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'ringwatch-register-embedded-'));
   onTestFinished(() => rm(dataDir, { recursive: true }));
   const config = configSyncConfig.parse({ httpPort: 0, grpcPort: 0, dataDir });

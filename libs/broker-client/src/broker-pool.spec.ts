@@ -341,7 +341,7 @@ describe('a cold broker', () => {
   };
   const ask = (queries: BrokerQueries) => queries.query({ expression: 'up' });
 
-  test('declines one query and the scouts, keeps its breaker closed, and serves again when it is warm', async () => {
+  test('declines one query and the scouts, keeps its breaker closed, and serves once warm', async () => {
     const { queries, run, counts, first, clock } = clusterOf(3);
     first.isCold = true;
     for (let i = 0; i < 9; i++) expect((await run(ask(queries))).outcome).not.toBeInstanceOf(Fault);
