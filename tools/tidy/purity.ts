@@ -31,6 +31,7 @@ const KERNEL_SYSTEM = new Set(
     'system.ts',
     'blank-file.ts',
     'file-lock.ts',
+    'process-identity.ts',
     'polled-files.ts',
     'handshakes.ts',
     'fake.ts',

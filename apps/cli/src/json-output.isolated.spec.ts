@@ -7,6 +7,7 @@ import { BUILD } from '@ringwatch/service/internal';
 import type { Command } from 'commander';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
+import { writeRunningRecord, type RunningRecord } from './launcher/running-record.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
 import { createProgram } from './program.ts';
 
@@ -156,6 +157,9 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'access revoke': 'grafana -f @/access.json',
   'access session-keys': '-f @/keys.json',
   'access list': '-f @/access.json',
+  reload: '--data @',
+  'service install': '--data @ --dry-run',
+  version: '',
   completion: '',
 };
 
@@ -171,6 +175,8 @@ for (const app of ['broker', 'config-sync', 'visualization-gateway'])
 writeFileSync(join(folder, 'dashboard.json'), '{"title":"A","panels":[{"type":"text"}]}');
 mkdirSync(join(folder, 'documents/brokers'), { recursive: true });
 writeFileSync(join(folder, 'documents/brokers/settings.json'), '{}');
+writeFileSync(join(folder, 'last-start.json'), '{"format":1,"unsaved":[]}');
+await writeRunningRecord(folder, { receiversFile: join(folder, 'receivers.yml') } as RunningRecord);
 afterAll(() => rmSync(folder, { recursive: true }));
 // The specs of a worker share its environment.
 afterEach(() => void vi.unstubAllEnvs());

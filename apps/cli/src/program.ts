@@ -9,7 +9,7 @@ import {
   startProgress,
   type GlobalFlags,
 } from '@ringwatch/operator-client';
-import { describeBuild, unknownVariableWarnings } from '@ringwatch/service/internal';
+import { BUILD, describeBuild, unknownVariableWarnings } from '@ringwatch/service/internal';
 import { CommanderError, Option, type Command } from 'commander';
 import { addAccessCommands } from './access-commands.ts';
 import { LOCAL_BROKERS, prependBrokers } from './broker-flag.ts';
@@ -30,6 +30,7 @@ import { addImportCommand } from './import/import-command.ts';
 import { addJoinCommands } from './join-commands.ts';
 import { ListAwareCommand } from './list-aware-command.ts';
 import { addHaPairsCommands } from './ha-pairs-commands.ts';
+import { useLocalSystem } from './local-system.ts';
 import { addLossesCommands } from './losses-commands.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
 import { addAlertsCommand } from './query/alerts-command.ts';
@@ -40,6 +41,7 @@ import { addTargetsCommand } from './query/targets-command.ts';
 import { addTopCommand } from './query/top-command.ts';
 import { addWatchCommand } from './query/watch-command.ts';
 import { addRulesCommands } from './rules/rules-commands.ts';
+import { addServerCommands, FOLDER_COMMANDS } from './server-commands.ts';
 import { readSkipVariable } from './skip-variable.ts';
 import { addStatusCommands } from './status-commands.ts';
 import { addStoreCommands } from './store-commands.ts';
@@ -68,6 +70,7 @@ export function createProgram(): Command {
         'RINGWATCH_TOKEN_FILE',
       ),
     )
+    .option('--data <folder>', 'data folder of the "ringwatch start" to use; default: the nearest .ringwatch')
     .option('--json', 'print the response as JSON')
     .exitOverride();
   let api: BrokerApi | undefined;
@@ -104,6 +107,11 @@ export function createProgram(): Command {
   addDeployCommand(program, context);
   addCertificateCommands(program, context);
   addAccessCommands(program, context);
+  addServerCommands(program, context);
+  program
+    .command('version')
+    .description('print the version and the commit')
+    .action(() => context.print(BUILD, `${describeBuild('ringwatch')}\n`));
   addCompletionCommand(program, context);
   addHelp(program);
   addUsageRemedies(program);
@@ -134,13 +142,20 @@ function startCommandProgress(program: Command, command: Command): void {
 export async function runProgram(): Promise<void> {
   for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
   for (const stream of [process.stdout, process.stderr]) escapeWrites(stream);
+  let unusedFolder: string | undefined;
+  const prepare = (program: Command, command: Command): void => {
+    if (!FOLDER_COMMANDS.includes(command.name())) unusedFolder = useLocalSystem(program, command);
+    startCommandProgress(program, command);
+  };
   try {
-    await createProgram().hook('preAction', startCommandProgress).parseAsync().finally(pauseProgress);
+    await createProgram().hook('preAction', prepare).parseAsync().finally(pauseProgress);
   } catch (error) {
     // Commander has already printed its error.
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : EXIT.usage;
     else if (error instanceof Failure) {
       process.stderr.write(`ringwatch: ${error.message}\n`);
+      if (error.exitCode === EXIT.unavailable && unusedFolder !== undefined)
+        process.stderr.write(`ringwatch: ${unusedFolder}\n`);
       process.exitCode = error.exitCode;
     } else if (error instanceof Fault) {
       process.stderr.write(`ringwatch: ${error.detail}\n`);

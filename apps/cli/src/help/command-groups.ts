@@ -4,6 +4,8 @@
 export const COMMAND_GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Setup commands:': {
     start: 'run the whole system on this machine',
+    service: 'run that system as a systemd service',
+    reload: 'apply changed files to that system',
     join: 'add machines to a running system',
     deploy: 'generate a deployment for several machines',
     'check-config': 'check a prometheus.yml or a receivers file',
@@ -64,6 +66,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Readonly<Record<string, str
   },
   'Other commands:': {
     completion: 'print a completion script for bash, zsh or fish',
+    version: 'print the version and the commit',
     help: 'show the help of a command',
   },
 };

@@ -16,6 +16,14 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['Use one process, and accept other machines', 'ringwatch start --single --listen 0.0.0.0 --save'],
     ['Scrape an exporter', 'ringwatch start --scrape node=http://localhost:9100/metrics'],
   ],
+  'service install': [
+    [
+      'Keep the system of a folder running, also after a reboot',
+      'ringwatch service install --data .ringwatch',
+    ],
+  ],
+  reload: [['Apply a changed prometheus.yml and its rule files', 'ringwatch reload']],
+  version: [['Print the version for a script', 'ringwatch version --json']],
   agent: [
     [
       'Report this machine to a broker, with a label',

@@ -30,6 +30,8 @@ export interface AppProcessOptions {
   readonly hostedNames?: readonly string[] | undefined;
   /** Called when the app cannot start because another process holds its data folder. */
   readonly onLocked: (detail: string) => void;
+  /** Called when a broker refuses to run without Redis. */
+  readonly onRedisRequired: (detail: string) => void;
   /** Called every two seconds while a broker opens its store and replays its log. */
   readonly onReading: () => void;
 }
@@ -56,7 +58,7 @@ interface LogLine {
 }
 
 export function startApp(options: AppProcessOptions): AppProcess {
-  const { name, data, command, env, hostedNames = [], onLocked, onReading } = options;
+  const { name, data, command, env, hostedNames = [], onLocked, onRedisRequired, onReading } = options;
   const [program, ...args] = command;
   const child = spawn(program, args, {
     env: { ...SMALL_HEAPS, ...env },
@@ -80,6 +82,7 @@ export function startApp(options: AppProcessOptions): AppProcess {
         if (msg === 'reading the log') onReading();
         if (reason === 'forgotten_member') isRemoved = true;
         if (reason === 'store_locked') onLocked(detail);
+        else if (reason === 'redis_required') onRedisRequired(detail);
         else if (level === 'error') console.error(`${app}: ${msg}${detail === '' ? '' : `: ${detail}`}`);
         else if (level === undefined) console.error(`${app}: ${line}`);
       });

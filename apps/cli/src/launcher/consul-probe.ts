@@ -9,6 +9,7 @@ import {
   ACCEPTED,
   ATTEMPT_MS,
   credentialsOf,
+  failedConnection,
   firstLine,
   permanent,
   transient,
@@ -50,7 +51,7 @@ export async function probeConsul(url: URL, secrets: ConsulSecrets): Promise<Att
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     return judge(response, await readText(response).catch(() => ''));
   } catch (error) {
-    return transient(`does not respond (${signal.aborted ? 'timed out' : (error as Error).message})`);
+    return failedConnection(signal.aborted ? new Error('timed out') : (error as Error));
   }
 }
 

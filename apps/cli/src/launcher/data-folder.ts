@@ -1,10 +1,13 @@
 /** The folder of all data and logs. It is created and tested before any app starts. */
-import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
 import { acquireFileLock } from '@ringwatch/kernel/system';
 import { inspectLegacyFolder } from '@ringwatch/migration';
 import { brokerNames } from './ports.ts';
+
+/** The CLI trusts only a folder that nobody else can write, whatever the umask is. */
+const FOLDER_MODE = 0o755;
 
 const CAUSES: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
@@ -72,17 +75,46 @@ export function hasCluster(folder: string): boolean {
   return existsSync(join(folder, 'broker', 'raft'));
 }
 
+/** Returns whether the brokers read all history from Redis. */
+export function readsFromRedis(folder: string): boolean {
+  const { phase = 'both' } = readBrokerFile(folder, 'store.json') ?? {};
+  return phase !== 'both';
+}
+
+/** Returns whether the brokers read their history from the embedded store. */
+export function readsEmbedded(folder: string): boolean {
+  return existsSync(join(folder, 'broker', 'store', 'data.mdb')) && !readsFromRedis(folder);
+}
+
+export function readClusterId(folder: string): string | undefined {
+  return readBrokerFile(folder, 'cluster.json')?.founding?.clusterId;
+}
+
+interface BrokerFile {
+  readonly phase?: string;
+  readonly founding?: { readonly clusterId?: string };
+}
+
+/** The broker itself reports a corrupt file. */
+function readBrokerFile(folder: string, name: string): BrokerFile | undefined {
+  try {
+    return JSON.parse(readFileSync(join(folder, 'broker', name), 'utf8')) as BrokerFile;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Node's recursive mkdir loops for ever where the kernel refuses new folders, as in /proc. */
 function makeFolder(folder: string): void {
   try {
-    mkdirSync(folder);
+    mkdirSync(folder, FOLDER_MODE);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'EEXIST') {
       if (!statSync(folder).isDirectory()) throw error;
     } else if (code === 'ENOENT' && !isFolder(dirname(folder))) {
       makeFolder(dirname(folder));
-      mkdirSync(folder);
+      mkdirSync(folder, FOLDER_MODE);
     } else throw error;
   }
 }

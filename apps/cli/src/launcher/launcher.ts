@@ -2,7 +2,7 @@
  * `ringwatch start` and `npm start`: run the whole system on this machine. This file is an entry
  * of the bundle, so that the long-lived launcher does not load the rest of the CLI.
  *
- * A Redis or Consul that is given is probed first. If it is unusable, the launcher exits with 69 and starts
+ * A Redis or Consul that is given is checked first. If it is refused, the launcher exits with 69 and starts
  * nothing; it never falls back to the embedded store.
  */
 import { readFileSync } from 'node:fs';
@@ -12,11 +12,18 @@ import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
 import { EXIT } from '@ringwatch/operator-client';
 import { checkReceiversFile } from '@ringwatch/receivers';
 import { describeBuild, releaseMemory, unknownVariableWarnings } from '@ringwatch/service/internal';
+import { readSkipVariable } from '../skip-variable.ts';
 import { announce, type RunningSystem } from './announce.ts';
 import { mainOf } from './app-bundles.ts';
 import { awaitLeaders } from './await-leaders.ts';
-import { consulSecretsOf } from './consul-probe.ts';
-import { describeRunningSystem, folderRefusal, hasCluster, migrationRefusal } from './data-folder.ts';
+import { checkServers } from './check-servers.ts';
+import {
+  describeRunningSystem,
+  folderRefusal,
+  hasCluster,
+  migrationRefusal,
+  readsEmbedded,
+} from './data-folder.ts';
 import { Endpoints } from './endpoints.ts';
 import {
   describeClosedListeners,
@@ -27,12 +34,11 @@ import {
 import { describeMovedAddress } from './listen/listen-summary.ts';
 import { getJson, type GetJson } from './local-json.ts';
 import { choosePorts, isExposed } from './ports.ts';
-import { serverRefusal } from './server-probe.ts';
-import { withoutSecrets } from './server-urls.ts';
+import { recordStart } from './record-start.ts';
 import { LocalServices } from './services/local-services.ts';
 import { findServicePrograms } from './services/service-programs.ts';
-import { recordExternalServers } from './services/services-option.ts';
-import { describeTakenSettings, saveSettings } from './settings/save-settings.ts';
+import { describeConversion } from './services/services-option.ts';
+import { describeTakenSettings } from './settings/save-settings.ts';
 import { recordSingle } from './single-marker.ts';
 import { shareProcess } from './single-plan.ts';
 import { parseStartOptions, type StartOptions } from './start-options.ts';
@@ -59,12 +65,16 @@ export async function launch(invocation: Invocation): Promise<void> {
   const { node, bundle } = invocation;
   const read = readOptions(invocation);
   if (read.taken !== undefined) console.error(`ringwatch: ${describeTakenSettings(read.data, read.taken)}`);
+  Object.assign(process.env, read.variables);
   const given = await addPrometheusConfig(read);
   if (process.env['RINGWATCH_CONFIG'])
     console.error('ringwatch: start ignores RINGWATCH_CONFIG, because a file configures a single process');
   for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
   await requireFiles(given);
-  await requireServers(given);
+  const outages = await checkServers(given, process.env).catch((error: Error) =>
+    fail(EXIT.unavailable, error.message),
+  );
+  const conversion = describeConversion(given.data, given.services);
   const before = readListenRecord(given.data);
   const isNewlySecured = before === undefined && hasCluster(given.data);
   const system = await prepareSystem(given, bundle, before).catch((error: unknown) =>
@@ -87,10 +97,7 @@ export async function launch(invocation: Invocation): Promise<void> {
   onNpmExit(parent, stop);
   if (!(await supervisor.started())) return;
   recordSingle(data, options.single);
-  recordExternalServers(data, given);
   createWatchedFiles(data);
-  if (given.toSave !== undefined)
-    for (const line of await saveSettings(data, given.toSave, process.env)) console.error(`ringwatch: ${line}`);
   const listenWarning = await recordListeners(data, endpoints, before);
   secured?.keepRenewing();
   const credentials = secured?.readCredentials();
@@ -99,6 +106,13 @@ export async function launch(invocation: Invocation): Promise<void> {
   if (supervisor.isStopping) return;
   for (const problem of problems) console.error(`ringwatch: ${problem}`);
   const pidOf = (name: string): number | undefined => supervisor.pidOf(name);
+  // A broker may refuse to run until it has read its log.
+  const lines = await recordStart(given, {
+    ...system,
+    pidOf,
+    skipsUnsupportedJobs: readSkipVariable(process.env),
+  });
+  for (const line of lines) console.error(`ringwatch: ${line}`);
   if (options.prometheusConfig !== undefined) {
     const { applyRuleFiles } = await import('./prometheus-setup.ts');
     const outcome = await applyRuleFiles(
@@ -107,10 +121,22 @@ export async function launch(invocation: Invocation): Promise<void> {
       secured?.operatorFlags,
     );
     console.error(`ringwatch: rule_files: ${outcome}`);
-    console.error(`ringwatch: to reload the scrape jobs, run kill -HUP ${pidOf('agent')}`);
+    console.error(
+      `ringwatch: to reload the scrape jobs, run ringwatch reload, or kill -HUP ${pidOf('agent')}`,
+    );
   }
   const state = { isNewlySecured, hasReceivers: await hasReceivers(plan, process.env), pidOf, get };
-  await announce({ ...system, ...state, env: process.env }, [...warnings, listenWarning]);
+  await announce({ ...system, ...state, env: process.env }, [
+    ...outages,
+    ...warnings,
+    conversion,
+    listenWarning,
+  ]);
+  if (given.redis !== undefined && readsEmbedded(data)) {
+    const { recoverHistory } = await import('../move/recover-history.ts');
+    const flags = { broker: endpoints.url('broker'), ...secured?.operatorFlags };
+    await recoverHistory(flags, (line) => console.error(`ringwatch: ${line}`));
+  }
   // The launcher only waits from here on, so no collection would free the garbage of the start.
   releaseMemory();
 }
@@ -205,21 +231,6 @@ async function addPrometheusConfig(options: StartOptions): Promise<StartOptions>
   return withPrometheusConfig(options, options.prometheusConfig, process.env).catch((error: unknown) =>
     fail(EXIT.usage, toFault(error).detail),
   );
-}
-
-async function requireServers({ redis, configRedis, consul, taken }: StartOptions): Promise<void> {
-  const omit = (name: string): string => (taken?.includes(name) ? `give --unset ${name}` : `omit --${name}`);
-  for (const [kind, url, alternative] of [
-    ['Redis', redis, `${omit('redis')} to use the embedded store`],
-    ['Redis', configRedis, `${omit('config-redis-url')} (RINGWATCH_CONFIG_REDIS_URL)`],
-    ['Consul', consul, `${omit('consul')} to use the embedded store`],
-  ] as const) {
-    if (url === undefined) continue;
-    const refusal = await serverRefusal(kind, url, consulSecretsOf(process.env));
-    if (refusal === undefined) continue;
-    const problem = `${kind} at ${withoutSecrets(url)} ${refusal}`.replace(/\.$/, '');
-    fail(EXIT.unavailable, `${problem}. Fix that, or ${alternative}.`);
-  }
 }
 
 /** A killed npm or npx forwards no signal. Any other parent may leave the launcher running on purpose. */

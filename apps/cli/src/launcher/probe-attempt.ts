@@ -13,6 +13,12 @@ export const ACCEPTED: Attempt = { isTransient: false, refusal: undefined };
 export const permanent = (refusal: string): Attempt => ({ isTransient: false, refusal });
 export const transient = (refusal: string): Attempt => ({ isTransient: true, refusal });
 
+/** An error of the network may pass. An error of TLS needs other settings. */
+export function failedConnection({ code = 'ETIMEDOUT', message }: NodeJS.ErrnoException): Attempt {
+  const isNetworkError = /^E(AI_AGAIN|[A-Z]+)$/.test(code) && code !== 'EPROTO';
+  return { isTransient: isNetworkError, refusal: `does not respond (${message})` };
+}
+
 export function credentialsOf({ username, password }: URL): string[] {
   return [...(username === '' ? [] : [decodeURIComponent(username)]), decodeURIComponent(password)];
 }

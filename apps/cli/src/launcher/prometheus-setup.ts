@@ -50,6 +50,23 @@ export async function applyRuleFiles(
   configSync: string,
   credentials?: Pick<GlobalFlags, 'certificates' | 'tokenFile'>,
 ): Promise<string> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await syncRuleFiles(file, configSync, credentials);
+    } catch (error) {
+      if (attempt === SYNC.attempts)
+        return `NOT APPLIED: ${(error as Error).message}; run ringwatch rules sync ${quoteShell(file)}`;
+      await delay(SYNC.delayMs);
+    }
+  }
+}
+
+/** @returns the warnings and the counts of the import. @throws with the errors of the rule files. */
+export async function syncRuleFiles(
+  file: string,
+  configSync: string,
+  credentials?: Pick<GlobalFlags, 'certificates' | 'tokenFile'>,
+): Promise<string> {
   // A start is often unattended, and may precede the mount of a volume.
   const flags = {
     ...credentials,
@@ -60,16 +77,11 @@ export async function applyRuleFiles(
     yes: true,
   };
   let lines: string[] = [];
-  for (let attempt = 1; ; attempt++) {
-    try {
-      await syncRules(file, flags, (_, text) => {
-        lines = text.trimEnd().split('\n');
-      });
-      return [lines.at(-1), ...lines.filter((line) => /^(warning:|kept) /.test(line))].join('\n');
-    } catch (error) {
-      if (attempt === SYNC.attempts)
-        return `NOT APPLIED: ${(error as Error).message}; run ringwatch rules sync ${quoteShell(file)}`;
-      await delay(SYNC.delayMs);
-    }
-  }
+  await syncRules(file, flags, (_, text) => {
+    lines = text.trimEnd().split('\n');
+  }).catch((error: Error) => {
+    error.message = [...lines, error.message].join('\n');
+    throw error;
+  });
+  return [lines.at(-1), ...lines.filter((line) => /^(warning:|kept) /.test(line))].join('\n');
 }

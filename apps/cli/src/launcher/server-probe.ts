@@ -15,6 +15,7 @@ import {
   ACCEPTED,
   ATTEMPT_MS,
   credentialsOf,
+  failedConnection,
   firstLine,
   permanent,
   transient,
@@ -38,6 +39,11 @@ export async function serverRefusal(
   text: string,
   secrets: ConsulSecrets = {},
 ): Promise<string | undefined> {
+  return (await probeServer(kind, text, secrets)).refusal;
+}
+
+/** Returns the last attempt. */
+export async function probeServer(kind: ServerKind, text: string, secrets: ConsulSecrets): Promise<Attempt> {
   const group = kind === 'Redis' ? redisGroupOf(text) : undefined;
   const ask = (): Promise<Attempt> => {
     if (group !== undefined) return probeGroup(group);
@@ -45,8 +51,8 @@ export async function serverRefusal(
   };
   const untilMs = performance.now() + RETRY_FOR_MS;
   for (;;) {
-    const { isTransient, refusal } = await ask();
-    if (refusal === undefined || !isTransient || performance.now() > untilMs) return refusal;
+    const attempt = await ask();
+    if (!attempt.isTransient || performance.now() > untilMs) return attempt;
     await new Promise((done) => setTimeout(done, INTERVAL_MS));
   }
 }
@@ -70,7 +76,7 @@ async function probeGroup({ kind, servers, primary = '', urlOf }: RedisGroup): P
     // The URL's password belongs to the primary.
     const sentinel = Object.assign(new URL(server), { username: '', password: '' });
     const replies = await redisReplies(sentinel, [command]).catch((error: Error) => error);
-    if (replies instanceof Error) return transient(`does not respond (${replies.message})`);
+    if (replies instanceof Error) return failedConnection(replies);
     const [found = '', host, port] = replies;
     if (found.startsWith('-')) return permanent(`returned an error: ${firstLine(found.slice(1))}`);
     return host === undefined
@@ -96,7 +102,7 @@ async function probeRedis(named: URL, wantedMode = 'standalone'): Promise<Attemp
     const { message } = error as Error;
     return error instanceof ForeignReply
       ? permanent(`is not a Redis server: it sent "${message}"`)
-      : transient(`does not respond (${message})`);
+      : failedConnection(error as Error);
   }
   const info = replies.pop() ?? '';
   const error = replies.find((reply) => reply.startsWith('-'));

@@ -44,3 +44,11 @@ export function withoutSecrets(url: string): string {
   const { protocol, host } = new URL(url);
   return `${protocol}//${host}`;
 }
+
+/** The URL without its login and its options. Unlike {@link withoutSecrets}, it names the database. */
+export function toAddress(url: string): string {
+  return url
+    .replace(/\/\/[^/?#]*@/, '//')
+    .replace(/\?[^#]*/, '')
+    .replace(/\/0?(?=#|$)/, '');
+}

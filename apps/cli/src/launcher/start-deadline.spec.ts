@@ -38,6 +38,7 @@ test('each progress line of a broker that replays its log is reported', async ()
     env: process.env,
     onReading,
     onLocked: () => undefined,
+    onRedisRequired: () => undefined,
   });
   expect(await listening).toBe(true);
   expect(onReading).toHaveBeenCalledTimes(2);

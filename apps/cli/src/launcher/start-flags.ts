@@ -26,6 +26,7 @@ export const START_OPTIONS = {
   data: { type: 'string' },
   save: { type: 'boolean' },
   unset: { type: 'string', multiple: true },
+  'replace-redis': { type: 'boolean' },
   json: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
   version: { type: 'boolean' },
@@ -33,12 +34,18 @@ export const START_OPTIONS = {
 
 export type StartFlags = ReturnType<typeof parseArgs<{ options: typeof START_OPTIONS }>>['values'];
 export type SettingName = keyof typeof SETTING_FLAGS;
-export type Settings = Pick<StartFlags, SettingName>;
+/** A variable of the processes, which has no flag of the launcher. */
+export type VariableName = `RINGWATCH_${string}`;
+export type Settings = Pick<StartFlags, SettingName> & Partial<Record<VariableName, string>>;
 
 export const SETTING_NAMES = Object.keys(SETTING_FLAGS) as SettingName[];
 
 export function isSettingName(name: string): name is SettingName {
   return Object.hasOwn(SETTING_FLAGS, name);
+}
+
+export function isVariableName(name: string): name is VariableName {
+  return /^RINGWATCH_[A-Z\d_]+$/.test(name);
 }
 
 export function parseStartFlags(args: readonly string[]): StartFlags {

@@ -6,10 +6,15 @@ import { BROKERS_MAX } from './ports.ts';
 import { urlRefusal, type ServerKind } from './server-urls.ts';
 import { chooseServicesMode } from './services/services-option.ts';
 import type { ServicesMode } from './services/services-state.ts';
-import { listSettingsToSave, readVariables, takeSavedSettings } from './settings/choose-settings.ts';
+import {
+  listSettingsToSave,
+  listUnsavedSettings,
+  readVariables,
+  takeSavedSettings,
+} from './settings/choose-settings.ts';
 import { describeTakenSettings } from './settings/save-settings.ts';
 import { isSingleFolder } from './single-marker.ts';
-import { parseStartFlags, type Settings, type StartFlags } from './start-flags.ts';
+import { isVariableName, parseStartFlags, type Settings, type StartFlags } from './start-flags.ts';
 
 export interface StartOptions {
   readonly brokers: number;
@@ -41,6 +46,11 @@ export interface StartOptions {
   readonly json?: boolean;
   /** The names of the settings that came from the data folder's file, if there are any. */
   readonly taken?: readonly string[];
+  /** The saved variables that the environment lacks. */
+  readonly variables?: NodeJS.ProcessEnv;
+  /** The names of the settings that a plain start would not repeat. */
+  readonly unsaved?: readonly string[];
+  readonly replacesRedis?: boolean;
   /** Set by `--save`. */
   readonly toSave?: Settings;
 }
@@ -66,17 +76,20 @@ export function parseStartOptions(
   const taken = Object.keys(saved);
   // A variable is saved as its flag, so it must be valid as one.
   const values = { ...saved, ...(flags.save === true && readVariables(env)), ...flags };
+  const variables = Object.fromEntries(taken.filter(isVariableName).map((name) => [name, saved[name]]));
+  const unsaved =
+    flags.save === true ? [] : listUnsavedSettings({ ...readVariables(env), ...flags }, data, cwd);
   try {
     return {
-      ...toOptions(values, env, { cwd, data }),
-      ...(taken.length > 0 && { taken }),
+      ...toOptions(values, { ...env, ...variables }, { cwd, data }),
+      ...(taken.length > 0 && { taken, variables }),
+      ...(unsaved.length > 0 && { unsaved }),
       ...(flags.save === true && { toSave: listSettingsToSave(values, cwd) }),
     };
   } catch (error) {
     if (taken.length === 0) throw error;
     const source = `${describeTakenSettings(data, taken)}; --unset NAME omits one`;
-    throw new Error(`${(error as Error).message}
-${source}`, { cause: error });
+    throw new Error(`${(error as Error).message}\n${source}`, { cause: error });
   }
 }
 
@@ -100,6 +113,7 @@ function toOptions(
     portBase: integerIn('--port-base', values['port-base'], 1_024, 65_000),
     ...urls,
     data,
+    ...(values['replace-redis'] === true && { replacesRedis: true }),
     ...(values.json === true && { json: true }),
     ...(receivers !== undefined && { receivers: resolve(cwd, receivers) }),
     ...(prometheusConfig !== undefined && { prometheusConfig: resolve(cwd, prometheusConfig) }),

@@ -12,6 +12,7 @@ import { EXIT } from '@ringwatch/operator-client';
 import type { AppLog } from './app-log.ts';
 import { startApp, type AppProcess } from './app-process.ts';
 import { describeLockedFolder } from './data-folder.ts';
+import { readLastStart } from './last-start.ts';
 import type { LocalServices } from './services/local-services.ts';
 import { StartDeadline } from './start-deadline.ts';
 import type { PlannedApp } from './system-plan.ts';
@@ -39,7 +40,8 @@ export class Supervisor {
   ) {
     this.#services = services;
     this.#data = data;
-    const onLocked = (detail: string): void => this.#onLocked(detail);
+    const onLocked = (detail: string): void => this.#refuse(describeLockedFolder(data, detail));
+    const onRedisRequired = (detail: string): void => this.#refuse(describeMissingRedis(data, detail));
     const onReading = (): void => this.#onReading();
     this.#apps = plan.map((app) =>
       startApp({
@@ -49,6 +51,7 @@ export class Supervisor {
         env: { ...inherited, ...app.variables },
         hostedNames: app.hosted?.map(({ name }) => name),
         onLocked,
+        onRedisRequired,
         onReading,
       }),
     );
@@ -121,12 +124,17 @@ export class Supervisor {
     this.#deadline.renew();
   }
 
-  /** Each app finds its own folder locked; only the first is reported. */
-  #onLocked(detail: string): void {
+  /** Several apps refuse for the same reason; only the first is reported. */
+  #refuse(message: string): void {
     if (this.#stopping !== undefined) return;
-    console.error(`ringwatch: ${describeLockedFolder(this.#data, detail)}`);
+    console.error(`ringwatch: ${message}`);
     void this.stop(EXIT.unavailable);
   }
+}
+
+function describeMissingRedis(data: string, detail: string): string {
+  const { redis } = readLastStart(data) ?? {};
+  return redis === undefined ? detail : `${detail}\nThe last start of ${data} had --redis ${redis}`;
 }
 
 /** Resolves at once if the app has already exited. */

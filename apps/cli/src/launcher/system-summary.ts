@@ -1,4 +1,6 @@
 /** The text and the JSON that the launcher prints when the system is up. */
+import { basename, dirname } from 'node:path';
+import { quoteShell } from '@ringwatch/kernel/internal/text';
 import { describeCopy } from './config-copy.ts';
 import type { Endpoints } from './endpoints.ts';
 import { brokerNames } from './ports.ts';
@@ -64,8 +66,15 @@ ${brokerLines.join('\n')}
 
   For the ringwatch command in another terminal:
 ${exports.join('\n')}
+  These lines are optional: the command finds this system ${describeDiscovery(data)}.
 
   Open ${url('gateway')}/
   Add machines, exporters, Prometheus, OpenTelemetry and receivers at ${url('gateway')}/add
 `;
+}
+
+function describeDiscovery(data: string): string {
+  return basename(data) === '.ringwatch'
+    ? `when it runs in ${dirname(data)}`
+    : `with --data ${quoteShell(data)}`;
 }

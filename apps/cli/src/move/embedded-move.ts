@@ -51,6 +51,12 @@ export class EmbeddedMove {
     return { hosts, redisBytes: sum(clusters.map(({ cluster }) => estimateBytes(members, cluster))) };
   }
 
+  /** Returns whether Redis has history that every broker's embedded store lacks. */
+  async hasEarlierHistory(): Promise<boolean> {
+    const members = await this.#wait.run(() => this.#readMembers());
+    return members.every(({ status }) => status.hasEarlierHistory === true);
+  }
+
   /** Resolves when every broker reads from Redis. */
   async run(): Promise<void> {
     await this.#wait.run(async () => {

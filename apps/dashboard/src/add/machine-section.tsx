@@ -47,9 +47,9 @@ function ListenSteps(): JSX.Element {
       </p>
       <Snippet title="A shell on the server" text="npx ringwatch start --listen 0.0.0.0 --save" />
       <p>
-        <code>--listen</code> keeps your data, and turns on TLS and tokens. <code>--save</code> keeps all flags for later starts. Instead of <code>0.0.0.0</code>, you can give
-        one address of the server. The launcher then prints the page's new URL, how to sign in, and the
-        command that adds a machine.
+        <code>--listen</code> keeps your data, and turns on TLS and tokens. <code>--save</code> keeps all
+        flags for later starts. Instead of <code>0.0.0.0</code>, you can give one address of the server. The
+        launcher then prints the page's new URL, how to sign in, and the command that adds a machine.
       </p>
     </>
   );

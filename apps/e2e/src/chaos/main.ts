@@ -31,6 +31,7 @@ import {
 } from './clusters.ts';
 import { consulOutage } from './consul-outage.ts';
 import { eio, fullDisk, fullStore, powerLoss, readOnly } from './disks.ts';
+import { forgottenFlags } from './forgotten-flags.ts';
 import { growth } from './growth/growth.ts';
 import { lostPartition } from './lost-partition.ts';
 import { network } from './network/launch.ts';
@@ -56,6 +57,7 @@ import { renewal } from './renewal.ts';
 import { scaleFullDisk } from './scale-full-disk.ts';
 import { scaleOut, scaleUpgrade } from './scale.ts';
 import { within, type Scenario } from './scenario.ts';
+import { splitHistory } from './split-history.ts';
 import { deadCluster, routeChange, storeMove } from './storage-routes.ts';
 import { olderUpgrade, upgrade, version8Upgrade, version9Upgrade } from './upgrade.ts';
 import { Trial, type StoreKind } from './trial.ts';
@@ -94,6 +96,8 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'cluster-full-disk': clusterFullDisk,
   ageing,
   growth,
+  'split-history': splitHistory,
+  'forgotten-flags': forgottenFlags,
   capacity,
   'redis-servers': redisServers,
   'sentinel-kill': sentinelKill,

@@ -1,7 +1,7 @@
 /** The flag `--with-services`. A start that would hide the data of a folder's servers is refused. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasCluster } from '../data-folder.ts';
+import { hasCluster, readsEmbedded } from '../data-folder.ts';
 import { readServicesState, SERVICES_MODES, servicesPath, type ServicesMode } from './services-state.ts';
 
 const FLAG = '--with-services';
@@ -47,6 +47,15 @@ export function chooseServicesMode(
   return requested ?? remembered;
 }
 
+/** Returns the notice of the start that changes a folder with embedded history to the servers. */
+export function describeConversion(data: string, mode: ServicesMode | undefined): string | undefined {
+  if (mode === undefined || readServicesState(data) !== undefined || !readsEmbedded(data)) return undefined;
+  return (
+    `${data} now uses Redis and Consul at every start, and cannot change back. ` +
+    'Its earlier data is kept; "ringwatch store move --from embedded" moves that history into Redis'
+  );
+}
+
 /** Call it only while the apps hold their locks, so that a refused start changes nothing. */
 export function recordExternalServers(data: string, urls: ExternalUrls): void {
   const marker = join(data, EXTERNAL_MARKER);
@@ -59,7 +68,7 @@ function nameExternalFlag({ redis, consul }: ExternalUrls): string | undefined {
   return consul === undefined ? undefined : '--consul (RINGWATCH_CONSUL_URL)';
 }
 
-function ranOnExternalServers(data: string): boolean {
+export function ranOnExternalServers(data: string): boolean {
   if (existsSync(join(data, EXTERNAL_MARKER))) return true;
   // Release 0.3.0 wrote no marker.
   const embeddedStores = [join(data, 'broker', 'store'), join(data, 'config-sync', 'kv')];

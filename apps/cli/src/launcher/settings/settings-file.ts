@@ -4,7 +4,13 @@ import { dirname, join } from 'node:path';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { YamlTree, type Entry } from '@ringwatch/yaml-tree';
-import { isSettingName, SETTING_FLAGS, SETTING_NAMES, type SettingName, type Settings } from '../start-flags.ts';
+import {
+  isSettingName,
+  isVariableName,
+  SETTING_FLAGS,
+  SETTING_NAMES,
+  type Settings,
+} from '../start-flags.ts';
 
 const FILE = 'start.yml';
 const BYTES_MAX = 1024 * 1024;
@@ -13,11 +19,15 @@ const SECRET = '(secret)';
 const HEADER = `# The flags of "ringwatch start" for this folder. A flag or a variable overrides its setting.
 # "ringwatch start --save" rewrites this file. A value ${SECRET} is in secrets/${FILE}.
 `;
+const EXPECTED_NAMES = `${SETTING_NAMES.join(', ')}, or a variable that begins with RINGWATCH_`;
 const SECRETS_HEADER = `# The secret values of ../${FILE}.\n`;
 /** A URL has its credentials before an at sign, or in its query. */
 const URL_WITH_SECRET = /:\/\/.*[@?]/s;
+/** A number with its unit, or a switch. Any other value of a variable may be a credential. */
+const PLAIN_VALUE = /^(\d{1,16}(\.\d+)? ?[a-z]{0,3}|true|false)$/i;
 
-type Value = NonNullable<Settings[SettingName]>;
+type Name = keyof Settings;
+type Value = NonNullable<Settings[Name]>;
 
 export function settingsFileIn(data: string): string {
   return join(data, FILE);
@@ -27,23 +37,26 @@ export function settingsFileIn(data: string): string {
  * @param isWanted only these settings are returned, so that the others need no secret.
  * @throws an error that names the file and the line.
  */
-export function readSettings(data: string, isWanted: (name: SettingName) => boolean): Settings {
+export function readSettings(data: string, isWanted: (name: Name) => boolean): Settings {
   const path = settingsFileIn(data);
   const wanted = [...readValues(path)].filter(([name]) => isWanted(name));
-  const secrets = wanted.some(([, value]) => isReference(value)) ? readValues(secretsFileIn(data)) : undefined;
-  const resolve = (name: SettingName): Value => {
+  const secrets = wanted.some(([, value]) => isReference(value))
+    ? readValues(secretsFileIn(data))
+    : undefined;
+  const resolve = (name: Name): Value => {
     const secret = secrets?.get(name);
     if (secret !== undefined) return secret;
     throw new Error(
       `cannot read the setting ${name} of ${path}: ${secretsFileIn(data)} lacks its secret value. ` +
-        `Restore that file, or give --${name} with --save.`,
+        `Restore that file, or give ${isVariableName(name) ? name : `--${name}`} with --save.`,
     );
   };
-  return Object.fromEntries(wanted.map(([name, value]) => [name, isReference(value) ? resolve(name) : value]));
+  const resolved = wanted.map(([name, value]) => [name, isReference(value) ? resolve(name) : value]);
+  return Object.fromEntries(resolved) as Settings;
 }
 
 export async function writeSettings(data: string, settings: Settings): Promise<void> {
-  const entries = Object.entries(settings) as [SettingName, Value][];
+  const entries = Object.entries(settings) as [Name, Value][];
   const secrets = entries.filter(([name, value]) => isSecret(name, value));
   const secretsFile = secretsFileIn(data);
   if (secrets.length > 0) {
@@ -60,7 +73,8 @@ function secretsFileIn(data: string): string {
 }
 
 /** The path of a webhook is often its only credential. */
-function isSecret(name: SettingName, value: Value): boolean {
+function isSecret(name: Name, value: Value): boolean {
+  if (isVariableName(name)) return /TOKEN|PASSWORD|SECRET/.test(name) || !PLAIN_VALUE.test(String(value));
   return name === 'webhook-url' || [value].flat().some((text) => URL_WITH_SECRET.test(String(text)));
 }
 
@@ -69,19 +83,19 @@ function isReference(value: Value): boolean {
 }
 
 /** JSON is valid YAML. */
-function formatValues(entries: readonly (readonly [SettingName, Value])[]): string {
+function formatValues(entries: readonly (readonly [Name, Value])[]): string {
   return entries.map(([name, value]) => `${name}: ${JSON.stringify(value)}\n`).join('');
 }
 
-function readValues(path: string): Map<SettingName, Value> {
-  const values = new Map<SettingName, Value>();
+function readValues(path: string): Map<Name, Value> {
+  const values = new Map<Name, Value>();
   if (!existsSync(path)) return values;
   const tree = new YamlTree(readText(path));
   const [root, second] = tree.roots;
   if (second !== undefined) tree.fail(second.line, 'the file has a second document; remove its line "---"');
   for (const [name, entry] of tree.fields(root, 'the file')) {
-    if (!isSettingName(name))
-      tree.fail(entry.line, `unknown setting ${JSON.stringify(name)}; expected ${SETTING_NAMES.join(', ')}`);
+    if (!isSettingName(name) && !isVariableName(name))
+      tree.fail(entry.line, `unknown setting ${JSON.stringify(name)}; expected ${EXPECTED_NAMES}`);
     else if (!tree.isEmpty(entry)) values.set(name, readValue(tree, name, entry));
   }
   const [error] = tree.errors;
@@ -98,7 +112,8 @@ function readText(path: string): string {
   }
 }
 
-function readValue(tree: YamlTree, name: SettingName, entry: Entry): Value {
+function readValue(tree: YamlTree, name: Name, entry: Entry): Value {
+  if (isVariableName(name)) return tree.text(entry, name);
   const flag = SETTING_FLAGS[name];
   if ('multiple' in flag) return tree.texts(entry, name);
   const text = tree.text(entry, name);

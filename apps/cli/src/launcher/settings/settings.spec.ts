@@ -11,7 +11,7 @@ function createFolder() {
   const secrets = join(data, 'secrets', 'start.yml');
   const parse = (args: string[] = [], env = {}, cwd = '/home') =>
     parseStartOptions(['--data', data, ...args], env, cwd) as StartOptions;
-  const save = (args: string[], env = {}) => saveSettings(data, parse([...args, '--save'], env).toSave!, env);
+  const save = (args: string[], env = {}) => saveSettings(data, parse([...args, '--save'], env).toSave!);
   return { data, file, secrets, parse, save };
 }
 
@@ -26,15 +26,17 @@ test('a plain start in another directory repeats all saved flags', async () => {
   const { parse, save } = createFolder();
   const first = parse(FLAGS);
   await save(FLAGS);
-  const { taken, ...second } = parse([], {}, '/elsewhere');
-  expect(second).toEqual(first);
-  expect(taken).toHaveLength(12);
+  const second = parse([], {}, '/elsewhere');
+  expect(second).toEqual({ ...first, unsaved: undefined, taken: expect.any(Array), variables: {} });
+  expect(second.taken).toHaveLength(12);
+  expect(first.unsaved).toHaveLength(12);
+  expect(parse([...FLAGS, '--demo=3']).unsaved).toEqual(['demo']);
 });
 
 test('credentials are only among the secrets, and leave with their setting', async () => {
   const { data, file, secrets, save } = createFolder();
-  const lines = await save(FLAGS);
-  expect(readFileSync(file, 'utf8') + lines.join()).not.toContain('hush');
+  const line = await save(FLAGS);
+  expect(readFileSync(file, 'utf8') + line).not.toContain('hush');
   expect(readFileSync(secrets, 'utf8').match(/hush/g)).toHaveLength(3);
   expect([secrets, join(data, 'secrets')].map((path) => statSync(path).mode & 0o777)).toEqual([0o600, 0o700]);
   await save(['--unset=redis', '--unset=webhook-url', '--alertmanager-url=http://am']);
@@ -60,16 +62,30 @@ test('--unset listen also omits advertise', async () => {
 
 test('the layout is not saved, and a flag overrides a written layout', async () => {
   const { file, parse, save } = createFolder();
-  expect(await save(['--single', '--json'])).toEqual([`saved in ${file}: no settings`]);
+  expect(await save(['--single', '--json'])).toBe(`saved in ${file}: no settings`);
   writeFileSync(file, 'single: true\n');
   expect(parse()).toMatchObject({ single: true, brokers: 1 });
   expect(parse(['--brokers=3'])).toMatchObject({ single: false, brokers: 3 });
 });
 
-test('--save names the variables that it omits', async () => {
-  const env = { RINGWATCH_CONSUL_TOKEN: 'hush', RINGWATCH_BROKER: 'http://b', RINGWATCH_SCRAPE: 'http://a' };
-  const [, warning] = await createFolder().save([], env);
-  expect(warning).toBe('warning: --save omits RINGWATCH_CONSUL_TOKEN; set these variables at each start');
+test('the variables of the processes are saved, with their texts among the secrets', async () => {
+  const { file, parse, save } = createFolder();
+  const variables = {
+    RINGWATCH_CONSUL_TOKEN: '12345',
+    RINGWATCH_OTHER: 'hush',
+    RINGWATCH_RETAINED_MS: '20m',
+  };
+  await save([], {
+    ...variables,
+    RINGWATCH_CONSUL_CA_FILE: 'ca.pem',
+    RINGWATCH_BROKER: 'http://b',
+    HOME: '/',
+  });
+  expect(parse().variables).toEqual({ ...variables, RINGWATCH_CONSUL_CA_FILE: '/home/ca.pem' });
+  expect(readFileSync(file, 'utf8')).toContain('RINGWATCH_RETAINED_MS: "20m"');
+  expect(readFileSync(file, 'utf8')).not.toMatch(/hush|12345/);
+  const overridden = parse(['--unset=RINGWATCH_OTHER'], { RINGWATCH_RETAINED_MS: '1h' });
+  expect(overridden.taken).toEqual(['RINGWATCH_CONSUL_TOKEN', 'RINGWATCH_CONSUL_CA_FILE']);
 });
 
 test('a lost secret stops the start until its flag is given', async () => {

@@ -132,11 +132,11 @@ async function findBackends(): Promise<Plan['backends']> {
 }
 
 /** @returns a checkout with the bundles of the previous release. */
-function obtainRelease(trial: Trial, built: string | undefined): string {
+export function obtainRelease(trial: Trial, built: string | undefined, commit = RELEASE_COMMIT): string {
   if (built === undefined) {
-    trial.say(`building release ${RELEASE_COMMIT}`);
+    trial.say(`building release ${commit}`);
     const checkout = join(trial.folder, 'release');
-    buildBroker(RELEASE_COMMIT, checkout);
+    buildBroker(commit, checkout);
     for (const app of APPS.slice(1)) bundleApp(checkout, app);
     return checkout;
   }

@@ -1,0 +1,98 @@
+/** One data folder on Redis and Consul, through a forgotten flag, outages and a second system. */
+// @module-tag redis
+// @module-tag consul
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { startConsul, startRedis, type Server } from '../../../../tools/services/index.mjs';
+import { OperatorShell } from './operator-shell.ts';
+
+const SOON = { timeout: 60_000, interval: 500 };
+const root = mkdtempSync(join(tmpdir(), 'ringwatch-second-day-'));
+const data = join(root, 'first', '.ringwatch');
+const outcome = (code: number | undefined, text: string) => ({ code, output: expect.stringContaining(text) });
+let redis: Server;
+let consul: Server;
+let shell: OperatorShell;
+let other: OperatorShell;
+
+function writeRules(name: string): void {
+  const rules = `groups: [{name: own, rules: [{alert: ${name}, expr: up == 2}]}]`;
+  writeFileSync(join(shell.folder, 'rules.yml'), rules);
+}
+
+beforeAll(async () => {
+  redis = (await startRedis()) as Server;
+  consul = (await startConsul()) as Server;
+  shell = await OperatorShell.open(join(root, 'first'));
+  other = await OperatorShell.open(join(root, 'second'));
+  writeFileSync(join(shell.folder, 'prometheus.yml'), 'rule_files: [rules.yml]');
+  writeRules('First');
+});
+
+afterAll(async () => {
+  await Promise.all([shell.stop(), other.stop()]);
+  await Promise.all([redis.stop(), consul.stop()]);
+  rmSync(root, { recursive: true, force: true });
+});
+
+test('the CLI finds a secured system from its folder, unless others can write that', async () => {
+  const flags = ['--listen=127.0.0.1', `--redis=${redis.url}`, `--consul=${consul.url}`];
+  const started = await shell.start('--single', '--prometheus-config=prometheus.yml', '--save', ...flags);
+  expect(started).toMatchObject(outcome(undefined, 'saved in'));
+  await shell.addReports(3);
+  expect(await shell.countReports()).toMatchObject({ count: 3 });
+  expect(await other.run('access', 'list', '--data', data)).toMatchObject(outcome(0, 'operator'));
+  const elsewhere = ['status', '--broker', `https://127.0.0.1:${shell.portBase}`];
+  expect((await shell.run(...elsewhere)).code).not.toBe(0);
+  expect(await shell.run(...elsewhere, '--data', data)).toMatchObject(outcome(64, 'omit --broker'));
+  chmodSync(data, 0o775);
+  expect(await shell.run('status', '--data', data)).toMatchObject(outcome(69, 'chmod go-w'));
+  chmodSync(data, 0o755);
+});
+
+test('reload applies the rule files, and names a mistake', async () => {
+  writeFileSync(join(shell.folder, 'rules.yml'), 'groups: [{name: own, rules: [{alert: A, expr: "up =="}]}]');
+  expect(await shell.run('reload')).toMatchObject(outcome(1, 'rules.yml:1'));
+  writeRules('Second');
+  expect(await shell.run('reload')).toMatchObject(outcome(0, 'reloaded the scrape jobs'));
+  expect(await shell.run('rules', 'list')).toMatchObject(outcome(0, 'Second'));
+});
+
+test('a new folder refuses the Redis database of a running system', async () => {
+  const refused = await other.start('--single', '--redis', redis.url);
+  expect(refused).toMatchObject(outcome(69, 'another ringwatch system is writing that database'));
+});
+
+test('a start that would hide the history is refused', async () => {
+  const forgotten = await shell.start('--unset=redis', '--save');
+  expect(forgotten).toMatchObject(outcome(69, '--redis URL --save'));
+  expect(forgotten.output).toContain(`had --redis ${redis.url}`);
+  expect(await shell.start('--redis', `${redis.url}/1`)).toMatchObject(outcome(69, '--replace-redis'));
+  expect(readFileSync(join(data, 'start.yml'), 'utf8')).toContain(redis.url);
+});
+
+test('without Consul, the system starts on another address of its Redis, and needs its tokens', async () => {
+  await consul.stop();
+  const started = await shell.start('--redis', redis.url.replace('127.0.0.1', 'localhost'));
+  expect(started.code).toBeUndefined();
+  await expect.poll(() => shell.output, SOON).toMatch(/Consul at .* does not respond.*Until it returns/);
+  await expect.poll(() => shell.countReports(), SOON).toMatchObject({ count: 3, isMarked: false });
+  expect(await shell.run('rules', 'list')).toMatchObject(outcome(0, 'Second'));
+  expect(await shell.run('dashboards', 'list')).toMatchObject(outcome(69, 'consul'));
+  const certificates = /RINGWATCH_CERTIFICATES=(\S+)/.exec(shell.output)?.[1] ?? '';
+  const broker = `https://127.0.0.1:${shell.portBase}`;
+  const anonymous = await shell.run('status', '--broker', broker, '--certificates', certificates);
+  expect(anonymous.output).toContain('token');
+  expect(anonymous.code).not.toBe(0);
+});
+
+test('a service needs saved settings', async () => {
+  expect(await shell.run('service', 'install', '--dry-run')).toMatchObject(outcome(1, 'not saved (redis)'));
+});
+
+test('a new folder starts on the Redis of a stopped system', async () => {
+  await shell.stop();
+  expect((await other.start('--single', '--redis', redis.url)).code).toBeUndefined();
+});
