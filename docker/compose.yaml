@@ -29,7 +29,14 @@ services:
 
   consul:
     image: hashicorp/consul:1.20
-    command: [agent, -server, -bootstrap-expect=1, -client=0.0.0.0, -data-dir=/consul/data]
+    command:
+      - agent
+      - -server
+      - -bootstrap-expect=1
+      - -client=0.0.0.0
+      - -data-dir=/consul/data
+      # By default, a server refuses to start after seven days offline. A single server has no newer peers.
+      - -hcl=server_rejoin_age_max="876000h"
     restart: unless-stopped
     volumes: ['consul:/consul/data']
     healthcheck:

@@ -21,6 +21,7 @@ const json = (path: string): unknown => JSON.parse(read(path));
 interface Service {
   readonly image: string;
   readonly build?: { readonly context: string; readonly dockerfile: string };
+  readonly command?: readonly string[];
   readonly restart?: string;
   readonly init?: boolean;
   readonly environment?: Readonly<Record<string, string>>;
@@ -213,6 +214,12 @@ test('the build context is an allowlist with every workspace, so it has no keys 
 describe('docker/compose.yaml', () => {
   test.each(Object.entries(compose.services))('%s starts again after a reboot', (_, { restart }) => {
     expect(restart).toBe('unless-stopped');
+  });
+
+  test('Consul starts again after ten years offline', () => {
+    const command = compose.services['consul']?.command?.join(' ') ?? '';
+    const hours = Number(/ -hcl=server_rejoin_age_max="(\d+)h"/.exec(command)?.[1]);
+    expect(hours).toBeGreaterThan(10 * 366 * 24);
   });
 
   test('runs every app that has a Dockerfile', () => {
