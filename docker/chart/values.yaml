@@ -42,7 +42,7 @@ tolerations: []
 affinity: {}
 hostAliases: []
 dnsConfig: {}
-# Variables in the syntax of Kubernetes, which allows valueFrom.
+# Variables in the syntax of Kubernetes, which allows valueFrom. The URLs of Consul and Redis, and backup.s3, can refer to them as $(NAME).
 extraEnv: []
 envFrom: []
 extraVolumes: []

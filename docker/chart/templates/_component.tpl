@@ -31,6 +31,11 @@ An upgrade with --reuse-values does not read values.yaml, so each value that rel
 {{- range $field := list "tolerations" "hostAliases" "extraEnv" "envFrom" "extraVolumes" "extraVolumeMounts" }}
   {{- $_ := set $result $field (concat (get $shared $field | default list) (get $own $field | default list)) }}
 {{- end }}
+{{- if has $key (list "broker" "gateway" "configSync") }}
+  {{- include "ringwatch.splitEnv" (list $result (pick $root.Values "consul" "redis" "configRedis")) }}
+{{- else if eq $key "backup" }}
+  {{- include "ringwatch.splitEnv" (list $result $own.s3) }}
+{{- end }}
 {{- if include "ringwatch.omitsIds" $root }}
   {{- range $field := list "podSecurityContext" "securityContext" }}
     {{- $_ := set $result $field (omit (get $result $field) "runAsUser" "runAsGroup" "fsGroup") }}
@@ -41,6 +46,30 @@ An upgrade with --reuse-values does not read values.yaml, so each value that rel
 {{- end }}
 {{- $_ := set $result "serviceAccount" (include "ringwatch.serviceAccount" . | fromJson) }}
 {{- toJson $result }}
+{{- end }}
+
+{{/*
+Moves the user's variables that some values refer to as $(NAME), directly or through another variable, to `earlyEnv`.
+Kubernetes expands only earlier variables. The others stay last, where they can refer to those of the chart.
+Arguments: the component, which is changed, and the values.
+*/}}
+{{- define "ringwatch.splitEnv" -}}
+{{- $component := index . 0 -}}
+{{- $references := toJson (index . 1) -}}
+{{- $variables := list -}}
+{{- range $name, $value := $component.env }}
+  {{- $variables = append $variables (dict "name" $name "value" (ternary "" (toString $value) (kindIs "invalid" $value))) }}
+{{- end }}
+{{- $early := list -}}
+{{- range concat $variables $component.extraEnv | reverse }}
+  {{- if contains (printf "$(%s)" .name) $references }}
+    {{- $early = prepend $early . }}
+    {{- $references = print $references .value }}
+    {{- $_ := unset ($component.env | default dict) .name }}
+    {{- $_ := set $component "extraEnv" (without $component.extraEnv .) }}
+  {{- end }}
+{{- end }}
+{{- $_ := set $component "earlyEnv" $early }}
 {{- end }}
 
 {{- define "ringwatch.securityDefaults" -}}

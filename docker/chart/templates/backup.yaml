@@ -46,6 +46,7 @@ spec:
                 - --config-sync={{ $prefix }}-config-sync:7201
               env:
                 {{- include "ringwatch.operatorEnv" . | nindent 16 }}
+                {{- include "ringwatch.items" $backup.earlyEnv | indent 16 }}
                 {{- if $backup.s3.url }}
                 - name: RINGWATCH_S3_ENDPOINT
                   value: {{ required "cannot back up to S3: set backup.s3.endpoint" $backup.s3.endpoint | quote }}

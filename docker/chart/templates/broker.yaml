@@ -86,6 +86,7 @@ spec:
               valueFrom: { resourceFieldRef: { resource: requests.memory } }
             - name: RINGWATCH_CERTIFICATES
               value: /etc/ringwatch/certificates{{ if $hasSecrets }}/$(POD_NAME){{ end }}
+            {{- include "ringwatch.items" $broker.earlyEnv | indent 12 }}
             {{- include "ringwatch.serverEnv" (list . "broker") | nindent 12 }}
             {{- if $hasS3Keys }}
             - { name: RINGWATCH_CREDENTIALS_DIR, value: /etc/ringwatch/credentials }

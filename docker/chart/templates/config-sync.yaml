@@ -38,6 +38,7 @@ spec:
             - { name: RINGWATCH_CERTIFICATES, value: /etc/ringwatch/certificates }
             - name: RINGWATCH_BROKERS
               value: {{ include "ringwatch.brokers" . }}
+            {{- include "ringwatch.items" $configSync.earlyEnv | indent 12 }}
             {{- include "ringwatch.serverEnv" (list . "config-sync") | nindent 12 }}
             {{- include "ringwatch.extraEnv" (list . $configSync) | indent 12 }}
           ports:

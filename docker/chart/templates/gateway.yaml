@@ -59,6 +59,7 @@ spec:
               value: {{ include "ringwatch.brokers" $ }}
             - { name: RINGWATCH_CONFIG_SYNC_URL, value: 'https://{{ $prefix }}-config-sync:7201' }
             - { name: RINGWATCH_CONFIG_SYNC_TOKEN_FILE, value: /etc/ringwatch/token/gateway.token }
+            {{- include "ringwatch.items" $gateway.earlyEnv | indent 12 }}
             {{- include "ringwatch.serverEnv" (list $ "gateway") | nindent 12 }}
             {{- with $ingress.host }}
             - { name: RINGWATCH_PUBLIC_URL, value: 'https://{{ . }}' }

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { ROOT } from '../../system.ts';
 import { readBlocks, readExampleValues, readValues } from './manual-steps.ts';
 import { CHART, findObject, RELEASE_0_3_0, type KubernetesObject } from './objects.ts';
-import { listPods, type Pod } from './pods.ts';
+import { listPods, NODE_ADDRESS, type Pod } from './pods.ts';
 import { render } from './render.ts';
 
 /** These values create every workload. */
@@ -69,6 +69,32 @@ test("a component's values extend the shared ones, and agents inherit no schedul
     expect(findPod(objects, 'broker')).toHaveProperty(['spec', 'affinity', kind]);
   expect(findPod(objects, 'agent')).toHaveProperty('metadata.annotations', { a: 'shared', b: 'shared' });
   expect(findPod(objects, 'agent')).toHaveProperty('spec.nodeSelector', { 'kubernetes.io/os': 'linux' });
+});
+
+test("addresses can refer to the user's variables, which can still refer to the chart's", () => {
+  const objects = render({
+    consul: { url: 'http://$(HOST_IP):8500' },
+    redis: { url: 'redis://$(REDIS)' },
+    extraEnv: [
+      { name: 'HOST_IP', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
+      { name: 'REDIS', value: '$(HOST_IP):6379' },
+      { name: 'COPY', value: '$(RINGWATCH_CONSUL_URL)' },
+    ],
+    backup: {
+      enabled: true,
+      env: { S3_PORT: '9000' },
+      s3: { url: 's3://backups', endpoint: 'http://$(HOST_IP):$(S3_PORT)' },
+    },
+  });
+  const consul = `http://${NODE_ADDRESS}:8500`;
+  for (const component of ['broker', 'gateway', 'config-sync'])
+    expect(findPod(objects, component)?.env).toMatchObject({ RINGWATCH_CONSUL_URL: consul, COPY: consul });
+  expect(findPod(objects, 'broker')?.env['RINGWATCH_REDIS_URL']).toBe(`redis://${NODE_ADDRESS}:6379`);
+  expect(findPod(objects, 'backup')?.env['RINGWATCH_S3_ENDPOINT']).toBe(`http://${NODE_ADDRESS}:9000`);
+  for (const { spec } of listPods(objects)) {
+    const names = spec.containers[0].env.map(({ name }) => name);
+    expect(names).toEqual([...new Set(names)]);
+  }
 });
 
 test('every object has the common labels and annotations', () => {

@@ -3,6 +3,7 @@ import { imageOf, type Container, type Variables } from '../deployment-files.ts'
 import type { ContainerSpec, KubernetesObject, PodTemplate, Variable } from './objects.ts';
 
 export const NODE_NAME = 'node-1';
+export const NODE_ADDRESS = '192.0.2.1';
 export const ZONE = 'zone-a';
 const UNITS: Readonly<Record<string, number>> = { Mi: 2 ** 20, Gi: 2 ** 30 };
 
@@ -37,6 +38,7 @@ function describeContainer(name: string, spec: ContainerSpec): Container {
     'metadata.name': name,
     "metadata.labels['topology.kubernetes.io/zone']": ZONE,
     'spec.nodeName': NODE_NAME,
+    'status.hostIP': NODE_ADDRESS,
     'requests.memory': String(toBytes(spec.resources.requests['memory'])),
   };
   const env: Record<string, string> = {};
