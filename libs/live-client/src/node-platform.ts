@@ -8,7 +8,10 @@ const CLOSE_ABNORMAL = 1006;
 const REJECTION_LENGTH_MAX = 300;
 
 const openSocket: OpenSocket = (url, events, { token, ca, tls }) => {
+  const hasOwnCa = ca !== undefined || (tls !== undefined && 'ca' in tls && tls.ca !== undefined);
   const socket = new WebSocket(url, {
+    // An intermediate CA is a trust anchor, too.
+    ...(hasOwnCa && { allowPartialTrustChain: true }),
     ...tls,
     perMessageDeflate: false,
     ...(token !== undefined && { headers: { authorization: `Bearer ${token}` } }),

@@ -60,7 +60,7 @@ function readRequestOptions(url: URL, { token, tokenFile, caFile }: ConsulSecret
   return {
     ...(sent !== undefined && { headers: { 'x-consul-token': sent.trim() } }),
     ...(url.password !== '' && { auth: credentialsOf(url).join(':') }),
-    ...(caFile !== undefined && { ca: readFileSync(caFile) }),
+    ...(caFile !== undefined && { ca: readFileSync(caFile), allowPartialTrustChain: true }),
   };
 }
 

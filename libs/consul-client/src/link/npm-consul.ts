@@ -7,7 +7,7 @@ import { Fault } from '@ringwatch/kernel';
 import { stripBrackets } from '@ringwatch/kernel/internal/address';
 import { closeIdleSockets } from '@ringwatch/kernel/internal/socket-pool';
 import Consul from 'consul';
-import type { ConsulOptions } from './consul-options.ts';
+import type { ConsulOptions, ConsulTls } from './consul-options.ts';
 import { checkConsulUrl } from './consul-url.ts';
 
 export type ConsulHeaders = Readonly<Record<string, string | undefined>>;
@@ -144,12 +144,17 @@ function catching(respond: Respond): Respond {
  * Node pools connections and TLS sessions by certificate, so those of a replaced certificate are not reused.
  */
 function tlsAgent(sockets: AgentOptions, tls: ConsulOptions['tls']): TlsAgent {
-  if (typeof tls !== 'function') return new TlsAgent({ ...sockets, ...tls });
+  if (typeof tls !== 'function') return new TlsAgent({ ...sockets, ...withTrustAnchors(tls) });
   // Every request passes through this method, which Node's types omit.
   const agent = new TlsAgent(sockets) as TlsAgent & {
     addRequest(request: ClientRequest, options: object): void;
   };
   const add = agent.addRequest.bind(agent);
-  agent.addRequest = (request, options) => add(request, { ...options, ...tls() });
+  agent.addRequest = (request, options) => add(request, { ...options, ...withTrustAnchors(tls()) });
   return agent;
+}
+
+/** As in Go, every certificate of `ca` is a trust anchor, and not only a self-signed one. */
+function withTrustAnchors(tls: ConsulTls = {}): AgentOptions {
+  return { ...tls, allowPartialTrustChain: tls.ca !== undefined };
 }

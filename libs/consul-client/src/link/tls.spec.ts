@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { listTrustAnchors } from '../../../../tools/services/trust-anchors.mjs';
 import { ConsulKv } from '../index.ts';
 
 test.each([
@@ -35,4 +36,16 @@ test.each([
   expect((await trusting.list('')).index).toBe(4);
   await expect(stranger.list('')).rejects.toMatchObject({ code: 'unavailable' });
   await expect(new ConsulKv({ url }).list('')).rejects.toMatchObject({ code: 'unavailable' });
+});
+
+test.each([
+  ['an object', (ca: string) => ({ ca })],
+  ['a function', (ca: string) => () => ({ ca })],
+])('every certificate of the chain can be the CA in %s', async (_, toOption) => {
+  const anchors = await listTrustAnchors((url, ca) => {
+    const kv = new ConsulKv({ url, tls: toOption(ca) });
+    kv.list('').catch(() => undefined);
+    return () => kv.close();
+  });
+  expect(anchors).toEqual(['root', 'intermediate', 'leaf']);
 });

@@ -1,0 +1,1 @@
+export function listTrustAnchors(connect: (url: string, ca: string) => () => void): Promise<string[]>;
