@@ -39,13 +39,15 @@ export async function startConsulServers({ size = 3 } = {}) {
 
 /**
  * Starts one Consul whose default ACL policy is `deny`.
+ * @param options.hasKeyListPolicy whether a listing of keys needs the level `list`
  * @returns the result of startConsul, plus the management `token` and `createToken(rules)`, which resolves to
  * `{ token, setRules(rules), revoke() }`
  */
-export async function startConsulWithAcls() {
+export async function startConsulWithAcls({ hasKeyListPolicy = false } = {}) {
   const token = randomUUID();
   const tokens = `tokens { master = "${token}", agent = "${token}" }`;
-  const acl = `acl { enabled = true, default_policy = "deny", ${tokens} }`;
+  const policies = `default_policy = "deny", enable_key_list_policy = ${hasKeyListPolicy}`;
+  const acl = `acl { enabled = true, ${policies}, ${tokens} }`;
   const server = await startConsul({ token, args: [`-hcl=${acl}`] });
   if (server.reason !== undefined) return server;
   const send = async (method, path, body) => {

@@ -113,7 +113,9 @@ export interface ConsulWithAcls extends Server {
     readonly revoke: () => Promise<void>;
   }>;
 }
-export function startConsulWithAcls(): Promise<ConsulWithAcls | Missing>;
+export function startConsulWithAcls(options?: {
+  readonly hasKeyListPolicy?: boolean;
+}): Promise<ConsulWithAcls | Missing>;
 /** Starts two agents as the data centers `dc1` and `dc2`. */
 export function startConsulDataCenters(): Promise<ServerGroup | Missing>;
 export function startEtcd(options?: EtcdOptions): Promise<EtcdCluster | Missing>;

@@ -60,7 +60,7 @@ function putRule({ http }: ChildApp, key: string): Promise<Response> {
 }
 
 beforeAll(async () => {
-  const servers = await Promise.all([startRedis(), startConsulWithAcls()]);
+  const servers = await Promise.all([startRedis(), startConsulWithAcls({ hasKeyListPolicy: true })]);
   for (const { reason } of servers) if (reason !== undefined) throw new Error(reason);
   [redis, consul] = servers as [Server, ConsulWithAcls];
   for (const line of page('redis.md').match(/^ACL SETUSER \S+ on .*/gm) ?? [])
@@ -130,12 +130,12 @@ test('processes that lose their Redis channels report it, and recover', { tags: 
 });
 
 test(
-  'a broker whose Consul policy loses the configuration reports it, and recovers',
+  'a broker whose Consul policy loses the level list names it, and recovers',
   { tags: ['full'] },
   async () => {
-    await setRulesOf.get('broker')?.(policyOf('broker').replace(/^key_prefix.*/, ''));
+    await setRulesOf.get('broker')?.(policyOf('broker').replace('"list"', '"read"'));
     await putInterval(2_000);
-    await expect.poll(readyz(broker), SOON).toMatch(/"degraded".*Consul ACLs hide .*ringwatch\/config\//);
+    await expect.poll(readyz(broker), SOON).toMatch(/"degraded".*grants list on .*ringwatch\/config\//);
     await setRulesOf.get('broker')?.(policyOf('broker'));
     await expectReady(broker);
   },
@@ -146,7 +146,7 @@ test(
   { tags: ['full'] },
   async () => {
     const lost = await start('broker', '--grpc-port', '0', '--redis-url', `${redisAs('broker')}/16`);
-    await expect.poll(readyz(lost), SOON).toMatch(/Consul ACLs hide keys/);
+    await expect.poll(readyz(lost), SOON).toMatch(/cannot list the keys/);
     await expect.poll(readyz(lost), SOON).toMatch(/Consul ACLs hide instances/);
     await expect.poll(readyz(lost), SOON).toMatch(/"store":[^}]*database 16: ERR DB index is out of range/);
   },

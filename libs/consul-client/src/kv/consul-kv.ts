@@ -7,7 +7,7 @@
  * Tested by consul-kv.spec.ts and libs/consul-client/src/kv/kv-store.contract.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
-import { checkKeyListing } from '../link/acl-filter.ts';
+import { checkKeyListing, explainKeyListing } from '../link/acl-filter.ts';
 import { linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
 import { emptyIfMissing } from '../link/npm-consul.ts';
 import { encodeOperations } from './kv-operations.ts';
@@ -60,11 +60,13 @@ export class ConsulKv implements KvStore {
 
   async list(prefix: string, options: KvListOptions = {}): Promise<KvListing> {
     checkKvOptions(options);
-    const listing = await this.#link.read(
-      ({ kv }, common) =>
-        kv.get({ key: prefix, recurse: true, buffer: true, ...this.#readOptions, ...common }),
-      options,
-    );
+    const listing = await this.#link
+      .read(
+        ({ kv }, common) =>
+          kv.get({ key: prefix, recurse: true, buffer: true, ...this.#readOptions, ...common }),
+        options,
+      )
+      .catch((error: unknown) => explainKeyListing(prefix, error));
     await checkKeyListing(this.#link, prefix, listing, options.signal, this.#dc);
     const { body, index } = listing;
     return { entries: ((body ?? []) as unknown[]).map(entryOf), index };
@@ -76,11 +78,13 @@ export class ConsulKv implements KvStore {
    * duplicates. Use `/` to list one folder level.
    */
   async keys(prefix: string, separator?: string): Promise<readonly string[]> {
-    const listing = await this.#link.read(
-      emptyIfMissing(({ kv }, common) =>
-        kv.keys({ key: prefix, separator, ...this.#readOptions, ...common }),
-      ),
-    );
+    const listing = await this.#link
+      .read(
+        emptyIfMissing(({ kv }, common) =>
+          kv.keys({ key: prefix, separator, ...this.#readOptions, ...common }),
+        ),
+      )
+      .catch((error: unknown) => explainKeyListing(prefix, error));
     await checkKeyListing(this.#link, prefix, listing, undefined, this.#dc);
     return (listing.body ?? []) as readonly string[];
   }

@@ -31,6 +31,17 @@ export async function checkKeyListing(
   if (await isForbidden(probe)) throw denied();
 }
 
+/** Adds the remedy to a refused listing. Consul refuses with `acl.enable_key_list_policy`. */
+export function explainKeyListing(prefix: string, error: unknown): never {
+  const { code, reason, detail } = toFault(error);
+  if (reason !== 'consul_forbidden') throw error;
+  const remedy = `use a token whose policy grants list on key_prefix "${prefix}"`;
+  throw new Fault(code, `cannot list the keys under "${prefix}": ${detail}; ${remedy}`, {
+    cause: error,
+    reason,
+  });
+}
+
 /** A health query about one service. */
 export interface ServiceQuery {
   readonly service: string;

@@ -33,8 +33,8 @@ export function keyQuery(link: ConsulLink, key: string): Query<readonly KvEntry[
         isThere = answer.value.some((entry) => entry.key === key);
         return answer;
       } catch (error) {
-        // The hidden keys may be other keys with this prefix; the direct read below decides.
-        if (toFault(error).reason !== 'consul_filtered') throw error;
+        // The token may read this key without the right to list its prefix; the direct read below decides.
+        if (toFault(error).code !== 'permission_denied') throw error;
         index = undefined;
       }
     }

@@ -5,7 +5,7 @@ const FIND_BROKERS = ['service "ringwatch-broker" { policy = "read" }', 'node_pr
 /** Agents get the brokers' addresses in their configuration, so they need no policy. */
 export const CONSUL_POLICIES = {
   broker: [
-    'key_prefix "ringwatch/config/" { policy = "read" }',
+    'key_prefix "ringwatch/config/" { policy = "list" }',
     'key "ringwatch/founding" { policy = "write" }',
     'service "ringwatch-broker" { policy = "write" }',
     'service "ringwatch-config-sync" { policy = "read" }',
@@ -23,7 +23,7 @@ export const CONSUL_POLICIES = {
     ...FIND_BROKERS,
   ],
   gateway: [
-    'key_prefix "ringwatch/config/" { policy = "read" }',
+    'key_prefix "ringwatch/config/" { policy = "list" }',
     'service "ringwatch-gateway" { policy = "write" }',
     'service "ringwatch-config-sync" { policy = "read" }',
     ...FIND_BROKERS,
