@@ -1,10 +1,11 @@
 // Unpacks Debian packages without installing them, so it needs no root and starts no service.
 //
-// 1. It uses the machine's configured mirror, also for packages of another release.
+// 1. It uses the machine's configured mirror, also for packages of another release. A release that has left
+//    the mirror comes from Debian's archive.
 // 2. apt keeps its state in a directory of the caller, which `flock` protects from concurrent runs.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { extname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -17,24 +18,37 @@ const SOURCES = [
   '/etc/apt/sources.list.d/ubuntu.sources',
   '/etc/apt/sources.list',
 ];
+const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
+const ARCHIVE = `deb [signed-by=${KEYRING}] http://archive.debian.org/debian SUITE main`;
+/** The archive has no suite for these names. */
+const NEVER_ARCHIVED = ['host', 'sid'];
+/** apt's errors for a release that a mirror has removed, in whole or in part. */
+const REMOVED = /(?:not have|no longer has) a Release file|\s404\s|Unable to locate package/;
 /** The machine's hooks would write to system directories. */
 const HOOKS = ['APT::Update::Pre-Invoke', 'APT::Update::Post-Invoke', 'APT::Update::Post-Invoke-Success'];
 
-/** The update of each release's package lists. It runs once per process, even if it fails. */
+/** The update of each directory's package lists. It runs once per process, even if it fails. */
 const updates = new Map();
 
 /**
  * Downloads `packages` of the release `suite` into `archives`, and unpacks them into `root`. The suite `host`
  * is the machine's own release, and adds the dependencies that the machine lacks.
+ * @param origins the file that names the mirror, and the one-line source of the archive
  * @returns the upstream version of the first package
  */
-export async function unpackPackages(suite, packages, { state, archives, root }) {
-  await configureApt(suite, state, archives);
-  const apt = (...args) => withRetries(() => runApt(args, state, archives));
-  if (!updates.has(suite)) updates.set(suite, apt('update', '--error-on=any'));
-  await updates.get(suite);
-  const withDependencies = ['install', '--download-only', '--reinstall', '--no-install-recommends', '--yes'];
-  await apt(...(suite === 'host' ? withDependencies : ['download']), ...packages);
+export async function unpackPackages(suite, packages, { state, archives, root }, origins = findOrigins()) {
+  const mirror = await readMirror(origins.sourcesFile, suite);
+  try {
+    await download(suite, packages, mirror, { state, archives });
+  } catch (error) {
+    if (!isArchived(suite, error)) throw error;
+    const archive = { extension: '.list', text: oneLineSource(origins.archive, suite) };
+    try {
+      await download(suite, packages, archive, { state: `${state}-archive`, archives });
+    } catch (cause) {
+      throw new Error(`the mirror lacks ${suite}, and in Debian's archive ${cause.message}`, { cause });
+    }
+  }
   // The C library must match the machine's dynamic loader.
   const files = (await readdir(archives)).filter(
     (file) => file.endsWith('.deb') && !file.startsWith('libc6_'),
@@ -45,16 +59,39 @@ export async function unpackPackages(suite, packages, { state, archives, root })
   return /_(?:\d+%3a)?([\d.]+)/.exec(first)[1];
 }
 
-/** Writes a configuration into `archives` that selects only `suite` and private directories. */
-async function configureApt(suite, state, archives) {
-  const path = SOURCES.find((candidate) => existsSync(candidate));
-  if (path === undefined) throw new Error('not on PATH, and a download needs apt');
-  const parts = join(archives, 'sources');
-  for (const folder of [parts, join(archives, 'partial'), join(state, 'lists', 'partial')])
-    await mkdir(folder, { recursive: true });
+function findOrigins() {
+  const sourcesFile = SOURCES.find((candidate) => existsSync(candidate));
+  if (sourcesFile === undefined) throw new Error('not on PATH, and a download needs apt');
+  return { sourcesFile, archive: ARCHIVE };
+}
+
+/** Returns the source that selects only `suite` on the machine's mirror. */
+async function readMirror(path, suite) {
   const text = await readFile(path, 'utf8');
   const selectSuite = path.endsWith('.sources') ? deb822Source : oneLineSource;
-  await writeFile(join(parts, `suite${extname(path)}`), suite === 'host' ? text : selectSuite(text, suite));
+  return { extension: extname(path), text: suite === 'host' ? text : selectSuite(text, suite) };
+}
+
+function isArchived(suite, error) {
+  return !NEVER_ARCHIVED.includes(suite) && REMOVED.test(error.cause?.stderr ?? '');
+}
+
+async function download(suite, packages, source, { state, archives }) {
+  await configureApt(suite, source, state, archives);
+  const apt = (...args) => withRetries(suite, () => runApt(args, state, archives));
+  if (!updates.has(state)) updates.set(state, apt('update', '--error-on=any'));
+  await updates.get(state);
+  const withDependencies = ['install', '--download-only', '--reinstall', '--no-install-recommends', '--yes'];
+  await apt(...(suite === 'host' ? withDependencies : ['download']), ...packages);
+}
+
+/** Writes a configuration into `archives` that selects only `source` and private directories. */
+async function configureApt(suite, source, state, archives) {
+  const parts = join(archives, 'sources');
+  await rm(parts, { recursive: true, force: true });
+  for (const folder of [parts, join(archives, 'partial'), join(state, 'lists', 'partial')])
+    await mkdir(folder, { recursive: true });
+  await writeFile(join(parts, `suite${source.extension}`), source.text);
   const settings = {
     'Dir::Etc::sourcelist': '/dev/null',
     'Dir::Etc::sourceparts': parts,
@@ -94,8 +131,10 @@ export function oneLineSource(text, suite) {
 
 async function runApt(args, state, archives) {
   const command = ['apt-get', '-qq', '-c', join(archives, 'apt.conf'), ...args];
+  // The errors must be in English, because they decide about the archive.
+  const env = { ...process.env, LC_ALL: 'C' };
   try {
-    await run('flock', [state, ...command], { cwd: archives, timeout: COMMAND_TIMEOUT_MS });
+    await run('flock', [state, ...command], { cwd: archives, env, timeout: COMMAND_TIMEOUT_MS });
   } catch (error) {
     const detail = /^E: (.*)/m.exec(error.stderr)?.[1] ?? error.message;
     throw new Error(`apt-get ${args[0]} failed: ${detail}`, { cause: error });
@@ -103,11 +142,12 @@ async function runApt(args, state, archives) {
 }
 
 /** Retries after each pause, because a mirror rejects requests while it is being updated. */
-async function withRetries(attempt) {
+async function withRetries(suite, attempt) {
   for (const pauseMs of RETRY_PAUSES_MS) {
     try {
       return await attempt();
-    } catch {
+    } catch (error) {
+      if (isArchived(suite, error)) throw error;
       await delay(pauseMs);
     }
   }
