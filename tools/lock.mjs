@@ -33,7 +33,9 @@ function readIfThere(file) {
   }
 }
 
+/** A zombie has exited, although it still accepts signals. */
 function isRunning(pid) {
+  if (/\) Z [^)]*$/.test(readIfThere(`/proc/${pid}/stat`))) return false;
   try {
     return pid > 0 && process.kill(pid, 0);
   } catch (error) {

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { acquireFileLock } from './file-lock.ts';
 
 let folder: string;
@@ -54,6 +54,30 @@ test.each([
   const unlock = acquireFileLock(path);
   expect(readFileSync(path, 'utf8')).toMatch(new RegExp(`^${process.pid} `));
   unlock();
+});
+
+test('the lock of a killed process is taken over, although its parent does not reap it', async () => {
+  const holding = `
+    const { acquireFileLock } = await import('${module}');
+    acquireFileLock(process.argv[1]);
+    setTimeout(() => undefined, 60_000);
+  `;
+  // `sleep` replaces the shell as the parent, and never waits for a child.
+  const parent = spawn('sh', [
+    '-c',
+    '"$@" & exec sleep 60',
+    'sh',
+    process.execPath,
+    ...MODULE_ARGS,
+    holding,
+    path,
+  ]);
+  onTestFinished(() => void parent.kill());
+  const owner = await vi.waitFor(() => Number.parseInt(readFileSync(path, 'utf8'), 10), { timeout: 15_000 });
+  expect(() => acquireFileLock(path)).toThrow(locked);
+  process.kill(owner, 'SIGKILL');
+  await vi.waitFor(() => acquireFileLock(path)(), { timeout: 15_000 });
+  expect(readFileSync(`/proc/${owner}/stat`, 'utf8')).toContain(') Z ');
 });
 
 test('a stale lock cannot be acquired while another process is taking it over', () => {

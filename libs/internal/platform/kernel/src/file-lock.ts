@@ -4,9 +4,9 @@
  * 1. The file names its owner by pid and process start time, so a reused pid is not mistaken for the owner.
  * 2. The file is created atomically with its content, so a full disk or a crash never leaves a lock without
  *    an owner.
- * 3. A stale lock, whose owner has exited, is taken over. Only the holder of the takeover file may do so, and
- *    it checks the lock again first, so two processes cannot both win. A stale takeover file is never removed
- *    and recreated: the next takeover file gets a name derived from it.
+ * 3. A stale lock, whose owner has exited or is a zombie, is taken over. Only the holder of the takeover file
+ *    may do so, and it checks the lock again first, so two processes cannot both win. A stale takeover file
+ *    is never removed and recreated: the next takeover file gets a name derived from it.
  */
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { assert } from './assert.ts';
@@ -14,6 +14,8 @@ import { Fault, toFault } from './fault.ts';
 
 /** Maximum number of consecutive processes that may crash while taking over one lock. */
 const TAKEOVERS_MAX = 100;
+/** Field numbers of /proc/pid/stat, as in proc(5). */
+const STAT_FIELDS = { state: 3, threads: 20, startTime: 22 };
 
 /**
  * Acquires the lock file at `path` and returns a function that releases it.
@@ -91,15 +93,24 @@ function isAlive(identity: string): boolean {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false; // EPERM means it is alive.
   }
-  return identityOf(pid) === identity;
+  return identityOf(pid) === identity && !isZombie(pid);
 }
 
-/** Returns `pid start-time`. The start time is field 22 of /proc/pid/stat on Linux, and empty elsewhere. */
+/** Returns `pid start-time`. The start time is empty on other systems than Linux. */
 function identityOf(pid: number): string {
+  return `${pid} ${readStat(pid, 'startTime')}`;
+}
+
+/** The state is that of the main thread. Other threads may still be completing a write. */
+function isZombie(pid: number): boolean {
+  return readStat(pid, 'state') === 'Z' && Number(readStat(pid, 'threads')) <= 1;
+}
+
+function readStat(pid: number, field: keyof typeof STAT_FIELDS): string {
   const stat = read(`/proc/${pid}/stat`) ?? '';
   // Field 2 is the program name in parentheses and may contain anything, so count the fields after it.
-  const started = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';
-  return `${pid} ${started}`;
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return fields[STAT_FIELDS[field] - STAT_FIELDS.state] ?? '';
 }
 
 /** @throws {Fault} `failed_precondition` if a running process holds the file. */
