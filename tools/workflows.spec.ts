@@ -1,11 +1,11 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { planStages } from './test-run/phases.mjs';
 
 interface Job {
   readonly 'timeout-minutes': number;
-  readonly container: string | { readonly image: string };
+  readonly container?: { readonly image: string; readonly options?: string };
   readonly strategy?: { readonly matrix: { readonly phases: readonly string[] } };
   readonly steps: readonly { readonly if?: string; readonly run?: string; readonly uses?: string }[];
 }
@@ -13,9 +13,21 @@ interface Job {
 /** The limit for `npm test` on two cores. */
 const SUITE_MINUTES_MAX = 15;
 
+const WORKFLOWS = new URL('../.github/workflows/', import.meta.url);
+/** The first major version of each action that runs on Node 24. GitHub's runners no longer have Node 20. */
+const ACTION_MAJORS_MIN: Readonly<Record<string, number>> = {
+  'actions/cache': 5,
+  'actions/checkout': 5,
+  'actions/upload-artifact': 6,
+  'mamba-org/setup-micromamba': 3,
+};
+
+function readJobs(file: string): Record<string, Job> {
+  return parse(readFileSync(new URL(file, WORKFLOWS), 'utf8')).jobs;
+}
+
 function readJob(workflow: string, name: string): Job {
-  const text = readFileSync(new URL(`../.github/workflows/${workflow}.yml`, import.meta.url), 'utf8');
-  return parse(text).jobs[name];
+  return readJobs(`${workflow}.yml`)[name] as Job;
 }
 
 function listPhases(isFull: boolean): string[] {
@@ -26,6 +38,19 @@ function listPhases(isFull: boolean): string[] {
 
 const push = readJob('ci', 'test');
 const full = readJob('scheduled', 'full');
+const jobs = readdirSync(WORKFLOWS).flatMap((file) => Object.values(readJobs(file)));
+
+test('every container has an init process, which reaps the processes that tests kill', () => {
+  for (const container of jobs.flatMap((job) => job.container ?? []))
+    expect(container.options).toContain('--init');
+});
+
+test('no action needs Node 20', () => {
+  for (const uses of jobs.flatMap(({ steps }) => steps.flatMap((step) => step.uses ?? []))) {
+    const [action = '', major] = uses.split('@v');
+    expect(Number(major)).toBeGreaterThanOrEqual(ACTION_MAJORS_MIN[action] ?? Infinity);
+  }
+});
 
 test('a push runs the whole suite, with time for a runner that is three times slower', () => {
   expect(push.steps.find((step) => step.if === "github.event_name == 'push'")?.run).toBe(
@@ -37,8 +62,7 @@ test('a push runs the whole suite, with time for a runner that is three times sl
 });
 
 test('the suites run on Debian 12, which has clang 14', () => {
-  for (const { container } of [push, full])
-    expect(typeof container === 'string' ? container : container.image).toMatch(/-bookworm$/);
+  for (const { container } of [push, full]) expect(container?.image).toMatch(/-bookworm$/);
 });
 
 test('both workflows fetch the conformance data before they test', () => {

@@ -27,20 +27,23 @@ jobs:
           - contracts
           - e2e --shard=1/2
           - e2e --shard=2/2
-    container: node:20-bookworm
+    container:
+      image: node:20-bookworm
+      # Tests kill processes, and the container's default PID 1 does not reap them.
+      options: --init
     steps:
       - uses: actions/checkout@v5
         with:
           # `nx affected` compares with the commit that the pull request starts from.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: ~/.npm
           key: npm-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('package-lock.json') }}
           restore-keys: npm-${{ runner.os }}-${{ runner.arch }}-
       # It installs the test programs that Debian lacks.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none

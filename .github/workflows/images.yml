@@ -27,7 +27,7 @@ jobs:
       - name: Save the images with all their tags
         if: github.ref_type == 'tag' || github.event_name == 'workflow_dispatch'
         run: docker save --output "$RUNNER_TEMP/ringwatch-images.tar" ringwatch-{agent,broker,config-sync,visualization-gateway}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: github.ref_type == 'tag' || github.event_name == 'workflow_dispatch'
         with:
           name: ringwatch-images

@@ -20,7 +20,7 @@ jobs:
     container:
       image: node:20-bookworm
       # Tests mount small disks and create network namespaces.
-      options: --privileged
+      options: --init --privileged
     steps:
       - uses: actions/checkout@v5
         with:
@@ -29,7 +29,7 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get update && apt-get install -y --no-install-recommends iproute2
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -57,12 +57,14 @@ jobs:
   redis-versions:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    container: node:20-trixie
+    container:
+      image: node:20-trixie
+      options: --init
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
