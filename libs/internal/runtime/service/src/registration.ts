@@ -1,4 +1,5 @@
 /** Service registration for Consul, typed structurally so that this package needs no Consul client. */
+import { hostname } from 'node:os';
 import type { ConsulLogin } from './consul-login.ts';
 import { reachableAddress } from './reachable-address.ts';
 import type { Readiness } from './readiness.ts';
@@ -21,6 +22,8 @@ export function healthOf(readiness: Readiness): Health {
 interface Registration extends ConsulLogin {
   readonly readiness: Readiness;
   readonly service: {
+    /** @internal */
+    readonly id?: string;
     readonly name: string;
     readonly address: string;
     readonly port: number;
@@ -39,10 +42,12 @@ export function registrationOf(
 ): Registration | undefined {
   if (consul === undefined) return undefined;
   const { listen, advertise: address = reachableAddress(listen), httpPort: port } = config;
+  // Containers and cloned machines can share a host name, and processes on one machine can share port 0.
+  const id = [name, hostname(), address, port === 0 ? `process-${process.pid}` : port].join('-');
   const checks = [{ kind: 'ttl', health: () => healthOf(readiness) }] as const;
   return {
     ...consul,
     readiness,
-    service: { name, address, port, checks, ...(meta && { meta }) },
+    service: { id, name, address, port, checks, ...(meta && { meta }) },
   };
 }
