@@ -7,6 +7,7 @@ import {
   type OpenedPartitions,
   type StorageOptions,
 } from '@ringwatch/cluster-node';
+import { parseHostPort } from '@ringwatch/kernel/internal/address';
 import type { ServiceProcess } from '@ringwatch/service';
 import { processNameOf, readMemoryLimit, s3Variables } from '@ringwatch/service/internal';
 import type { Certificates } from '@ringwatch/tls';
@@ -41,6 +42,7 @@ export async function openStorage(
   const sampling = { clock, logger, signal: lifecycle.signal };
   const storageMetrics = new StorageMetrics(metrics, sampling);
   logShortHostRetention(settings, config.hostRetentionMs, logger);
+  const advertisedPort = parseHostPort(options.membership.member.addresses.raft)?.port ?? config.raftPort;
   const storage: StorageOptions = {
     ...options,
     config,
@@ -54,7 +56,7 @@ export async function openStorage(
     }),
     raftOptions: {
       host: config.peerListen ?? config.listen,
-      port: hasOthers(config) ? config.raftPort : 0,
+      port: hasOthers(config) ? advertisedPort : 0,
       certificatesFolder: config.certificates,
       onRefused: (why, what) => certificates?.refused(why, what),
       ...(existsSync(RAFT_WORKER) && { workerUrl: RAFT_WORKER }),

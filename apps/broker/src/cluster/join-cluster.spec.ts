@@ -98,6 +98,17 @@ test('an empty broker joins an existing cluster', async () => {
   expect(await open()).toMatchObject({ nodeId: 3 });
 });
 
+test('a broker with peers advertises free ports instead of port 0', async () => {
+  const peer = await answerAs('b', foundingOf('ours', 'b', 'c'));
+  const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));
+  const config = brokerConfig.parse({ dataDir, peers: [`127.0.0.1:${peer}`], clusterPort: 0, raftPort: 0 });
+  const { member, close } = await joinCluster({ config, clock: systemClock, logger: new MemoryLogger() });
+  closers.push(close);
+  expect(member.addresses.raft).toMatch(/:[1-9]\d*$/);
+  expect(member.addresses.raft).not.toBe(member.addresses.cluster);
+  await expect.poll(greeterAt(member.addresses.cluster).greet).toBe(member.id);
+});
+
 function greeterAt(address: string, Subject = Greeter) {
   const logger = new MemoryLogger();
   const greeter = new Subject(undefined, logger);

@@ -8,6 +8,7 @@ import type { Certificates } from '@ringwatch/tls';
 import { hasOthers, type BrokerConfig } from '../config.ts';
 import { Greeter } from './greeter.ts';
 import { listenForGreetings } from './greetings.ts';
+import { withPeerPorts } from './peer-ports.ts';
 
 export interface JoinOptions extends Pick<MembershipOptions, 'clock' | 'logger' | 'directory'> {
   readonly config: BrokerConfig;
@@ -17,8 +18,13 @@ export interface JoinOptions extends Pick<MembershipOptions, 'clock' | 'logger' 
 }
 
 /** Resolves when this broker is a member. @throws {Fault} as {@link openMembership}. */
-export function joinCluster({ certificates, legacyFolder, ...options }: JoinOptions): Promise<Membership> {
-  const { config, logger } = options;
+export async function joinCluster({
+  certificates,
+  legacyFolder,
+  ...options
+}: JoinOptions): Promise<Membership> {
+  const { logger } = options;
+  const config = await withPeerPorts(options.config);
   const at = { host: config.peerListen ?? config.listen, port: config.clusterPort, certificates, logger };
   return openMembership({
     ...options,
