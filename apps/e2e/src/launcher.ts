@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import { ROOT } from './system.ts';
 
 const START_TIMEOUT_MS = 60_000;
+/** Longer than a graceful shutdown may take. */
+const STOP_TIMEOUT_MS = 60_000;
 /** Number of ports for three brokers and the other apps. */
 const PORTS = 16;
 
@@ -48,7 +50,13 @@ export async function launch(...flags: string[]): Promise<Launched> {
       clearTimeout(timer);
       resolve(found);
     });
-    child.once('close', (code) => reject(new Error(`npm start ended with ${code}:\n${output}`)));
+    child.once('close', (code) => {
+      clearTimeout(timer);
+      reject(new Error(`npm start ended with ${code}:\n${output}`));
+    });
+  }).catch(async (error: unknown) => {
+    await interrupt(child);
+    throw error;
   });
   const address = (name: string): string => new RegExp(`${name}\\s+(http\\S+)`).exec(output)?.[1] ?? '';
   return {
@@ -78,10 +86,13 @@ export async function stopLaunchers(): Promise<void> {
 }
 
 async function interrupt(child: ChildProcess): Promise<number> {
-  if (child.exitCode !== null) return child.exitCode;
+  if (child.exitCode !== null || child.signalCode !== null) return child.exitCode ?? -1;
   const closed = once(child, 'close');
   child.kill('SIGINT');
+  // The apps exit when their launcher is gone.
+  const timer = setTimeout(() => child.kill('SIGKILL'), STOP_TIMEOUT_MS);
   const [code] = (await closed) as [number | null];
+  clearTimeout(timer);
   return code ?? -1;
 }
 
