@@ -51,7 +51,7 @@ function explainDiskError(error: NodeJS.ErrnoException): never {
 
 export function formatReport(
   inventory: Inventory,
-  { out, changed, deleted, removals, dashboardUrl }: Report,
+  { out, changed, deleted, removals, dashboardUrl, certificatesExpire }: Report,
 ): string {
   const names = changed.length > NAMES_SHOWN_MAX ? plural(changed.length, 'machine') : changed.join(', ');
   const script = (path: string): string => quoteShell(join(out, path));
@@ -73,6 +73,7 @@ export function formatReport(
     `Use the CLI:    source ${script('workstation.env')}`,
     `Dashboard:      ${dashboardUrl}`,
     `Back up:        ${join(out, 'secrets')}`,
+    `Renew:          deploy and push before the certificates expire on ${certificatesExpire.slice(0, 10)}`,
   ];
   return `${lines.join('\n')}\n`;
 }

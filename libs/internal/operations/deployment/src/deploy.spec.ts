@@ -253,3 +253,19 @@ test('push.sh refuses an unknown machine, and the files of an interrupted run', 
   await expect(workstation.deploy(ONE_MACHINE + BACKENDS, interrupt)).rejects.toThrow('interrupted');
   expect(push()).toContain('did not finish');
 });
+
+test('the inventory sets the lifetime of the certificates, and the result names their expiry', async () => {
+  const workstation = new Workstation();
+  for (const [key, days] of [
+    ['', 90],
+    ['certificate-days: 730', 730],
+    ['certificate-days: 30', 30],
+  ] as const) {
+    const { certificatesExpire } = await workstation.deploy(ONE_MACHINE + key);
+    const certificate = workstation.read(BROKER_CERTIFICATE);
+    for (const expiry of [certificatesExpire, new X509Certificate(certificate).validTo])
+      expect((Date.parse(expiry) - Date.now()) / 86_400_000).toBeCloseTo(days, 1);
+    await workstation.deploy(ONE_MACHINE + key);
+    expect(workstation.read(BROKER_CERTIFICATE)).toBe(certificate);
+  }
+});

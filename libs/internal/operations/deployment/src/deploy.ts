@@ -26,6 +26,8 @@ export interface DeployOptions {
 
 export interface DeployResult {
   readonly dashboardUrl: string;
+  /** When the first certificate expires, in ISO 8601. */
+  readonly certificatesExpire: string;
   /** The derived files and folders that the inventory no longer needs. */
   readonly deleted: readonly string[];
   readonly removals: readonly Removal[];
@@ -54,6 +56,7 @@ export async function deploy(inventory: Inventory, options: DeployOptions): Prom
     rmSync(folder.resolve(INCOMPLETE));
     return {
       dashboardUrl: dashboardUrlOf(inventory),
+      certificatesExpire: new Date(secrets.certificatesExpireMs).toISOString(),
       deleted,
       removals: listRemovals(folder, inventory),
       warnings: [...inventory.warnings, ...secrets.warnings],

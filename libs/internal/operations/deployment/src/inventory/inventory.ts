@@ -59,6 +59,8 @@ export interface Inventory {
   /** `receivers.yml` and the files that it names. */
   readonly receivers: Files | undefined;
   readonly backup: Backup | undefined;
+  /** The lifetime of the certificates, if the inventory sets one. */
+  readonly certificateDays: number | undefined;
   /** The absolute path of the folder with the tarballs. */
   readonly packages: string;
   /** Choices that are valid, but probably unintended. */

@@ -53,6 +53,11 @@ test.each([
   [withAgent('settings: { agent: { data-dir: /var/tmp/a } }'), /outside .*\/var\/tmp/],
   [withAgent('settings: { agent: { data-dir: "/a\\nUser=root" } }'), /invalid value "\/a\\nUser=root"/],
   [`${ONE_MACHINE}settings: { broker: { peers: [a] } }`, /peers: ringwatch deploy controls this flag/],
+  [
+    `${ONE_MACHINE}certificate-days: 1y`,
+    /:4: certificate-days: invalid value "1y"; expected a number of days/,
+  ],
+  [`${ONE_MACHINE}certificate-days: 1826`, /from 7 to 1825/],
   [`${ONE_MACHINE}redis:`, /:4: redis.url: the key is missing/],
   [`${ONE_MACHINE}redis: { url: "redis://a:6379", ca-file: x }`, /ca-file: the URL has no TLS/],
   [`${ONE_MACHINE}consul: { url: "https://a", ca-file: x }`, /cannot read .*x: the file does not exist/],

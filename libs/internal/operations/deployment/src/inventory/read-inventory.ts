@@ -10,7 +10,7 @@ import { readBackup, readConsul, readRedis } from './read-backends.ts';
 import { readMachines } from './read-machines.ts';
 import { readReceivers, type ReceiverFiles } from './read-receivers.ts';
 import { readSettings } from './read-settings.ts';
-import { NAME } from './value-formats.ts';
+import { CERTIFICATE_DAYS, NAME } from './value-formats.ts';
 
 const ERRORS_MAX = 20;
 const KEYS = [
@@ -23,6 +23,7 @@ const KEYS = [
   'backup',
   'settings',
   'packages',
+  'certificate-days',
 ];
 
 /** @throws {Fault} `invalid_argument`, with the file and line of each error. */
@@ -47,6 +48,7 @@ async function readRoot(root: Mapping): Promise<Inventory> {
   const consul = root.child('consul');
   const backup = root.child('backup');
   const receivers = await readReceiversKey(root);
+  const days = root.optional('certificate-days', CERTIFICATE_DAYS);
   const inventory = {
     cluster: root.required('cluster', NAME),
     machines,
@@ -55,6 +57,7 @@ async function readRoot(root: Mapping): Promise<Inventory> {
     consul: consul && readConsul(consul),
     backup: backup && readBackup(backup, machines),
     receivers: receivers?.files,
+    certificateDays: days === undefined ? undefined : Number(days),
     packages: resolve(root.folder, root.optional('packages') ?? '.'),
   };
   return { ...inventory, warnings: listWarnings(inventory, receivers) };

@@ -71,12 +71,15 @@ export class Issuer {
     return new Issuer(folder, authority, publicKey, remainingMsMin, formerValidity);
   }
 
-  /** Returns the subject's certificate, which is issued if it is missing, old or outdated. */
-  async ensure(subject: CertificateSubject): Promise<CertificateTexts> {
+  /**
+   * Returns the subject's certificate, which is issued if it is missing, old or outdated.
+   * @param days a lifetime other than the default. A certificate is then current only on its first day.
+   */
+  async ensure(subject: CertificateSubject, days?: number): Promise<CertificateTexts> {
     const path = certificateFolderOf(subject);
     const existing = this.#read(path);
-    if (existing !== undefined && this.#isCurrent(existing, subject)) return existing;
-    const texts = await this.authority.issue(subject);
+    if (existing !== undefined && this.#isCurrent(existing, subject, days)) return existing;
+    const texts = await this.authority.issue(subject, days);
     for (const [kind, file] of Object.entries(CERTIFICATE_FILES))
       await this.folder.writeSecret(`${path}/${file}`, texts[kind as keyof CertificateTexts]);
     return texts;
@@ -97,10 +100,16 @@ export class Issuer {
     }
   }
 
-  #isCurrent(texts: CertificateTexts, { addresses = [], hosts = [] }: CertificateSubject): boolean {
+  #isCurrent(
+    texts: CertificateTexts,
+    { addresses = [], hosts = [] }: CertificateSubject,
+    days?: number,
+  ): boolean {
     const certificate = new X509Certificate(texts.certificate);
     const { subjectAltName, validTo } = certificate;
-    const isRecent = Date.parse(validTo) - systemClock.nowMs() > this.remainingMsMin;
+    const remainingMs = Date.parse(validTo) - systemClock.nowMs();
+    const isRecent =
+      days === undefined ? remainingMs > this.remainingMsMin : Math.abs(remainingMs - days * DAY_MS) < DAY_MS;
     // Each step of a CA rotation changes either the trusted certificates or the issuing key.
     const hasCurrentCa = texts.ca === this.authority.certificate && certificate.verify(this.publicKey);
     const hasAddresses = isSameList(addressesIn(subjectAltName).map(toCanonicalName), addresses);

@@ -1,5 +1,5 @@
 /** Creates the secrets that an inventory needs and that do not exist yet. */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
 import { formatSessionKeys, SESSION_KEY_BYTES } from '@ringwatch/access';
 import type { CertificateTexts } from '@ringwatch/tls';
 import type { CertificateSubject } from '@ringwatch/tls/authority';
@@ -22,6 +22,8 @@ export interface Secrets {
   readonly redisPasswords: ReadonlyMap<RedisUser, string>;
   readonly consulTokens: ReadonlyMap<Server, ConsulToken>;
   readonly certificateOf: (holder: Holder) => CertificateTexts;
+  /** The earliest expiry of a certificate. */
+  readonly certificatesExpireMs: number;
   readonly tokenOf: (name: string) => string;
   readonly warnings: readonly string[];
 }
@@ -49,7 +51,10 @@ export async function ensureSecrets(
   const warnings = await ensureTokens(folder, listTokenRequests(inventory));
   const certificates = new Map<string, CertificateTexts>();
   for (const subject of listSubjects(inventory))
-    certificates.set(certificateFolderOf(subject), await issuer.ensure(subject));
+    certificates.set(certificateFolderOf(subject), await issuer.ensure(subject, inventory.certificateDays));
+  const expiriesMs = Array.from(certificates.values(), ({ certificate }) =>
+    Date.parse(new X509Certificate(certificate).validTo),
+  );
   const sessionKeys = await folder.ensureSecret('secrets/session-keys.json', () =>
     formatSessionKeys(randomBytes(SESSION_KEY_ID_BYTES), randomBytes(SESSION_KEY_BYTES)),
   );
@@ -65,6 +70,7 @@ export async function ensureSecrets(
     redisPasswords,
     consulTokens,
     certificateOf: (holder) => certificates.get(certificateFolderOf(holder)) as CertificateTexts,
+    certificatesExpireMs: Math.min(...expiriesMs),
     tokenOf: (name) => folder.read(tokenFileOf(name)),
     warnings,
   };
