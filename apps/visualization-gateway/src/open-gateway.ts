@@ -61,6 +61,7 @@ import { openReplay } from './open-replay.ts';
 import { addPageRoutes, hasPage } from './page-routes.ts';
 import { useErrorEnvelope } from './prometheus/error-envelope.ts';
 import { useFormBodies } from './prometheus/form-bodies.ts';
+import { explainMissingPrefix } from './prometheus/missing-prefix.ts';
 import { useReadBodies } from './prometheus/read-bodies.ts';
 import { QuicTransport } from './quic/quic-transport.ts';
 import { ROUTE_RIGHTS } from './route-rights.ts';
@@ -220,6 +221,7 @@ function httpOptions(
       useBatchBodies(fastify);
       useDocumentBodies(fastify);
       useErrorEnvelope(fastify);
+      explainMissingPrefix(fastify);
       compressResponses(fastify);
       return addPageRoutes(fastify, dashboardDir, () => quic.policySource);
     },

@@ -181,6 +181,17 @@ describe('errors have the Prometheus envelope', () => {
   });
 });
 
+test.each([
+  ['POST', 'query', true],
+  ['GET', 'status/buildinfo', true],
+  ['GET', 'unknown', false],
+])('%s /api/v1/%s is not found, and names the missing prefix: %s', async (method, path, isNamed) => {
+  const form = method === 'POST' && { method, body: new URLSearchParams('query=1') };
+  const response = await fetch(`${app.http}/api/v1/${path}`, { ...form, headers: bearer('all') });
+  expect(response.status).toBe(404);
+  expect((await response.text()).includes('append /prometheus')).toBe(isNamed);
+});
+
 describe('a POST', () => {
   test('may have its parameters in the URL and an empty JSON body, as from vmalert', async () => {
     const headers = { ...bearer('all'), 'content-type': 'application/json' };

@@ -1,23 +1,17 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { connect, type AddressInfo } from 'node:net';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { answerClientError } from './client-error.ts';
-import { SERVER_OPTIONS } from './connections.ts';
 
-test('a long URL is served, and an oversized URL gets 431 on the same connection', async () => {
-  const server = createServer(SERVER_OPTIONS, (_, response) => void response.end());
-  server.on('clientError', answerClientError);
+test.each(['GET', 'POST'])('a plain %s on a TLS port gets a response that names https://', async (method) => {
+  const server = createServer().on('clientError', answerClientError);
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  onTestFinished(() => {
-    socket.destroy();
-    server.close();
+  onTestFinished(() => void server.close());
+  const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`, { method });
+  expect(response.status).toBe(503);
+  expect(await response.json()).toMatchObject({
+    reason: 'tls_required',
+    detail: expect.stringContaining('use https://') as string,
   });
-  const get = async (length: number): Promise<string> => {
-    socket.write(`GET /?${'x'.repeat(length)} HTTP/1.1\r\n\r\n`);
-    return String(await once(socket, 'data'));
-  };
-  expect(await get(100_000)).toContain('HTTP/1.1 200');
-  expect(await get(132_000)).toContain('HTTP/1.1 431');
 });

@@ -7,6 +7,7 @@ import { faultToProblem } from './fault-mapping.ts';
 
 /** Handles a server's `clientError` event: sends a problem document and closes the connection. */
 export function answerClientError(error: NodeJS.ErrnoException, socket: Socket): void {
+  if (error.code === 'ERR_SSL_HTTP_REQUEST') respondWithoutTls(socket);
   // After a failed TLS handshake the client cannot read a response, and Node does not close the socket.
   const isUnsecured = /^(ERR_TLS|ERR_SSL|EPROTO)/.test(error.code ?? '');
   // No response is possible if the client has left or another response has already started.
@@ -14,14 +15,27 @@ export function answerClientError(error: NodeJS.ErrnoException, socket: Socket):
     socket.destroy();
     return;
   }
-  const { status, headers, body } = faultToProblem(faultOfParser(error.code));
+  socket.end(formatResponse(faultOfParser(error.code)));
+}
+
+/** The status is 503, because senders drop their batch after a 400, and retry after a closed connection. */
+function respondWithoutTls(socket: Socket): void {
+  const detail = 'cannot serve plain HTTP: this port uses TLS; use https:// instead of http://';
+  // Node keeps the TCP socket below a TLS socket in this field.
+  const plain = Reflect.get(socket, '_parent') as Socket | null | undefined;
+  plain?.on('error', () => undefined);
+  plain?.write(formatResponse(new Fault('unavailable', detail, { reason: 'tls_required' })));
+}
+
+function formatResponse(fault: Fault): string {
+  const { status, headers, body } = faultToProblem(fault);
   const text = JSON.stringify(body);
   const lines = Object.entries({
     ...headers,
     'content-length': String(Buffer.byteLength(text)),
     connection: 'close',
   }).map(([name, value]) => `${name}: ${value}\r\n`);
-  socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}\r\n${lines.join('')}\r\n${text}`);
+  return `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}\r\n${lines.join('')}\r\n${text}`;
 }
 
 /** Oversized headers start a new request, so the finished responses of a reused connection do not count. */

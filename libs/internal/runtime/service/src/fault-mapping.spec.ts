@@ -21,6 +21,17 @@ test.each(['internal', 'unknown', 'data_loss'] as const)('%s leaks neither messa
   expect(JSON.stringify(faultToGrpc(fault))).not.toMatch(/hunter2|secret_place/);
 });
 
+test('an internal error names the kind of its cause, and no path', () => {
+  const cause = new Error("ENOSPC: no space left on device, write '/secret'");
+  const full = new Fault('internal', 'cannot save /secret', { cause });
+  expect(faultToProblem(full).body.detail).toBe(
+    "internal error: the server's disk is full; free some space (ENOSPC)",
+  );
+  expect(faultToGrpc(new Fault('data_loss', '/secret')).details).toBe(
+    'internal error: data is corrupt or lost',
+  );
+});
+
 describe('the retry delay', () => {
   test('is rounded up to seconds for HTTP and given in milliseconds for gRPC', () => {
     const fault = new Fault('unavailable', 'busy', { retryAfterMs: 1_200 });

@@ -2,13 +2,15 @@
  * Maps a fault to a gRPC status and an HTTP status. Both servers use this table, so a client sees the same
  * code, reason and retry delay over either protocol.
  *
- * 1. `internal`, `unknown` and `data_loss` expose neither a message nor a reason.
+ * 1. `internal`, `unknown` and `data_loss` expose neither their message nor their reason, only the kind of
+ *    their cause.
  * 2. `unavailable` and `resource_exhausted` always include a retry delay.
  *
  * HTTP statuses follow google.rpc.Code. A few reasons have a more specific status ({@link REASON_STATUS}).
  */
 import { Metadata, status as GrpcStatus, type StatusObject } from '@grpc/grpc-js';
 import { Fault, type FaultCode } from '@ringwatch/kernel';
+import { describeInternalError } from './internal-error.ts';
 
 /** Trailing metadata: {@link Fault.reason}. */
 export const REASON_METADATA = 'ringwatch-reason';
@@ -152,6 +154,6 @@ function publicReason(fault: Fault): string {
 
 /** Replaces lone surrogates from client input, because grpc-js's `encodeURI` call throws on them. */
 function publicDetail(fault: Fault): string {
-  if (isInternal(fault.code)) return 'internal error';
+  if (isInternal(fault.code)) return describeInternalError(fault);
   return fault.detail.slice(0, DETAIL_CHARS_MAX).replace(/\p{Surrogate}/gu, '\ufffd');
 }

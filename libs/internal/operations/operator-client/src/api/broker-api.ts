@@ -368,7 +368,8 @@ export class BrokerApi {
     const body = tryParseJson(response.text);
     const problem = (body ?? {}) as { readonly detail?: string; readonly reason?: string };
     const { detail: message = `${this.#addresses.current} returned HTTP ${status}`, reason } = problem;
-    const detail = reason === 'token_missing' ? `${message}: pass --token-file` : message;
+    let detail = reason === 'token_missing' ? `${message}: pass --token-file` : message;
+    if (status === 500) detail += `; the log of ${this.#addresses.current} has the details`;
     throw new Failure(detail, status === 503 ? EXIT.unavailable : EXIT.failed, reason);
   }
 

@@ -57,13 +57,23 @@ export function send(
       ...(content?.value !== undefined && { 'content-type': type }),
     };
     const call = request(url, { ...trust, ...target, signal, headers }, (response) => {
-      buffer(response).then((bytes) => resolve(toResponse(response.statusCode ?? 0, bytes)), reject);
+      buffer(response)
+        .then((bytes) => checkScheme(toResponse(response.statusCode ?? 0, bytes)))
+        .then(resolve, reject);
     });
     call.on('error', (error) =>
       reject(deadline.aborted ? new Error(`timed out after ${timeoutMs / 1_000} s`) : error),
     );
     call.end(payload);
   });
+}
+
+/** A request with the wrong scheme has reached no route, so it fails like a connection. */
+function checkScheme(response: HttpResponse): HttpResponse {
+  if (response.status !== 503) return response;
+  const { reason } = (tryParseJson(response.text) ?? {}) as { readonly reason?: string };
+  if (reason === 'tls_required') throw new Error('the server uses TLS; use https://');
+  return response;
 }
 
 /** A binary body is never decoded. */
