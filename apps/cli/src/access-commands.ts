@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import {
   AccessRules,
   parseToken,
+  readAccess,
   readSessionKeys,
   SESSION_KEY_BYTES,
   formatSessionKeys,
@@ -71,6 +72,14 @@ export function addAccessCommands(program: Command, { print }: CommandContext): 
         const created = await addToken(rules, await read(rules), name, flags);
         print(created, `${created.token}\n`);
       }),
+    );
+
+  access
+    .command('role <name> <rights...>')
+    .description('create a role, or replace its rights')
+    .addOption(fileOption())
+    .action((name: string, rights: string[], { file }: Flags) =>
+      onRules(file, (rules) => setRole(rules, name, rights, print)),
     );
 
   access
@@ -144,6 +153,15 @@ async function init(rules: RulesStore, location: string, out: string, print: Pri
     rmSync(out);
     throw error;
   }
+}
+
+async function setRole(rules: RulesStore, name: string, rights: string[], print: Print): Promise<void> {
+  const document = await read(rules);
+  const previous = Object.hasOwn(document.roles, name) ? document.roles[name] : undefined;
+  const changed = { ...document, roles: { ...document.roles, [name]: rights } };
+  await rules.write(readAccess(JSON.stringify(changed)));
+  const before = previous === undefined ? '' : ` instead of ${previous.join(', ') || 'none'}`;
+  print({ name, rights, previous }, `the role ${name} has the rights ${rights.join(', ')}${before}\n`);
 }
 
 function revoke(rule: TokenRule, id: string): TokenRule {

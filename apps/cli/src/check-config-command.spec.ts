@@ -29,3 +29,26 @@ test.each(['upper .Status', 'now.Tomorrow', '.Alert', 'template "absent"'])(
     expect(String(error)).toContain('correct or remove the refused settings');
   },
 );
+
+function checkFile(name: string, text: string): ReturnType<typeof ringwatch> {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-check-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, name), text);
+  return ringwatch('check-config', join(folder, name));
+}
+
+test.each([
+  ['targets.yml', '\uFEFF# web\r\n---\r\n- targets: [a:9100, b:9100]\r\n'],
+  ['targets.json', '[{"targets": ["a:9100", "b:9100"]}]'],
+])('check-config accepts the target file %s', async (name, text) => {
+  expect(await checkFile(name, text)).toEqual({ stdout: '2 targets, 1 job\n', stderr: '' });
+});
+
+test.each([
+  ['- targets: ["http://a:9100"]', 'group 1: '],
+  ['- target: [a:9100]', 'unknown key "target"'],
+])('check-config refuses the target file %j with its cause', async (text, cause) => {
+  const { stdout, error } = await checkFile('targets.yml', text);
+  expect(stdout).toContain(cause);
+  expect(String(error)).toContain('correct the listed problems');
+});

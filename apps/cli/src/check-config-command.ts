@@ -1,11 +1,13 @@
-/** `ringwatch check-config`: checks a `prometheus.yml` or a receivers file, and the files that it names. */
+/** `ringwatch check-config`: checks a `prometheus.yml`, a target file or a receivers file. */
 import { toFault } from '@ringwatch/kernel';
 import { asLines, Failure, plural } from '@ringwatch/operator-client';
 import { inspectReceiversFile, isReceiversFile, listHints } from '@ringwatch/receivers/internal';
 import {
   formatFinding,
+  inspectTargetFile,
   loadPrometheusConfig,
   suggestSkipping,
+  type Discovery,
   type Finding,
 } from '@ringwatch/scrape/internal/prometheus';
 import type { Command } from 'commander';
@@ -28,16 +30,26 @@ export function addCheckConfigCommand(
     .command('check-config <file>')
     .description(
       'list the supported, ignored and refused settings of a prometheus.yml, and check its rule files; ' +
-        'or check a receivers file and its templates',
+        'or check a target file, or a receivers file and its templates',
     )
     .option(
       '--skip-unsupported-jobs',
       'accept a file with jobs that need an unsupported feature (env: RINGWATCH_SKIP_UNSUPPORTED_JOBS)',
     )
     .action(async (file: string, { skipUnsupportedJobs }: { readonly skipUnsupportedJobs?: boolean }) => {
-      if (await isReceiversFile(file)) await checkReceivers(file, print);
+      const targets = await inspectTargetFile(file);
+      if (targets !== undefined) checkTargets(file, targets, print);
+      else if (await isReceiversFile(file)) await checkReceivers(file, print);
       else await checkConfig(file, skipUnsupportedJobs ?? skipsByDefault, print);
     });
+}
+
+function checkTargets(path: string, { targets, problems }: Discovery, print: CommandContext['print']): void {
+  const jobs = [...new Set(targets.map(({ labels }) => labels['job']))];
+  const summary = `${plural(targets.length, 'target')}, ${plural(jobs.length, 'job')}`;
+  print({ targets: targets.length, jobs, problems }, asLines([...problems, summary]));
+  if (problems.length > 0)
+    throw new Failure(`cannot use all targets of ${path}: correct the listed problems`);
 }
 
 async function checkReceivers(path: string, print: CommandContext['print']): Promise<void> {

@@ -153,6 +153,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'certs replace-ca': '-a @/ca',
   'access init': '-f @/access.json --out @/token',
   'access token': 'grafana --role viewer -f @/access.json',
+  'access role': 'web-team read -f @/access.json',
   'access sign-out': 'grafana -f @/access.json',
   'access revoke': 'grafana -f @/access.json',
   'access session-keys': '-f @/keys.json',

@@ -8,7 +8,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Readonly<Record<string, str
     reload: 'apply changed files to that system',
     join: 'add machines to a running system',
     deploy: 'generate a deployment for several machines',
-    'check-config': 'check a prometheus.yml or a receivers file',
+    'check-config': 'check a prometheus.yml, targets or receivers',
     import: 'copy the history of a Prometheus',
   },
   'Query commands:': {

@@ -44,6 +44,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   'check-config': [
     ['Check a Prometheus configuration before moving it', 'ringwatch check-config prometheus.yml'],
+    ['Check a list of targets', 'ringwatch check-config targets.yml'],
     ['Check receivers and their templates', 'ringwatch check-config receivers.yml'],
   ],
   'import prometheus': [
@@ -152,6 +153,9 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'config mode': [['Let readers prefer the Redis copy', 'ringwatch config mode redis-first']],
   'access init': [['Create access.json and an admin token', 'ringwatch access init']],
   'access token': [['Create a token for Grafana', 'ringwatch access token grafana --role viewer --days 365']],
+  'access role': [
+    ['Create a role that reads only some hosts', "ringwatch access role web-team 'read:web-*'"],
+  ],
   'access revoke': [['Revoke a token by its name', 'ringwatch access revoke grafana']],
   'access sign-out': [['End the browser sessions of a token', 'ringwatch access sign-out on-call']],
   'access session-keys': [

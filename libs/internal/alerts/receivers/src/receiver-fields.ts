@@ -16,6 +16,18 @@ export interface ReceiversSource extends ConfigSource {
 
 const BODY_DEPTH_MAX = 16;
 const HTTP_FIELDS = ['proxy_url', 'no_proxy', 'authorization', 'basic_auth', 'tls_config'];
+const NO_TIME_INTERVALS =
+  'time intervals are not supported; schedule a silence with "ringwatch silence add --start", ' +
+  'or notify through an Alertmanager';
+/** Alertmanager's fields that the file lacks. */
+const ALERTMANAGER_REMEDIES = new Map([
+  ['mute_time_intervals', NO_TIME_INTERVALS],
+  ['active_time_intervals', NO_TIME_INTERVALS],
+  ['time_intervals', NO_TIME_INTERVALS],
+  ['continue', 'remove it, because every receiver gets each alert that its matchers select'],
+  ['routes', 'routing trees are not supported; give each receiver its matchers'],
+  ['global', 'set these fields on each receiver, and put http_config at the top level'],
+]);
 
 export class ReceiverFields {
   readonly #fields: Fields;
@@ -215,7 +227,7 @@ export class ReceiverFields {
     if (unknown === 'api_url' || unknown === 'api_url_file') return 'name a file with the URL in url_file';
     if (this.#known.has(`${unknown}_file`)) return `put the secret in a file, and set ${unknown}_file`;
     if (this.#known.has('http_config') && HTTP_FIELDS.includes(unknown)) return 'put it under http_config';
-    return `the fields are ${[...this.#known].join(', ')}`;
+    return ALERTMANAGER_REMEDIES.get(unknown) ?? `the fields are ${[...this.#known].join(', ')}`;
   }
 
   #readBody(entry: Entry, path: string, depth: number): BodyTemplate {

@@ -51,6 +51,8 @@ test.each([
   [{ ...SLACK, url: 'https://example.com/SECRET' }, 'r.yml:7: unknown field "url"; put the secret in a file'],
   [{ ...SLACK, url_file: 'https://example.com/SECRET' }, 'must be the path of a file'],
   [{ ...SLACK, api_url: 'https://example.com/SECRET' }, 'name a file with the URL in url_file'],
+  [{ ...SLACK, mute_time_intervals: ['nights'] }, 'time intervals are not supported; schedule a silence'],
+  [{ ...SLACK, continue: true }, 'every receiver gets each alert'],
   [{ ...SLACK, url_file: 'quoted' }, 'without quotes'],
   [{ ...SLACK, type: 'teams' }, 'one of slack, email'],
   [{ ...SLACK, matchers: null }, 'matchers needs a value'],
@@ -97,6 +99,10 @@ test.each([
   [
     'receivers: [{name: a, type: webhook, url_file: url, body: {text: {{ .Title }} }}]',
     'put the template in quotes',
+  ],
+  [
+    'receivers: []\ntime_intervals: []',
+    ':2: unknown field "time_intervals"; time intervals are not supported',
   ],
   ['receivers: []\ninhibit_rules: [{source_matcher: a=b}]', ':2: unknown field "source_matcher"'],
   ['receivers:\n- name:\u00A0a\n  type: slack', ':2: invalid YAML: use an ordinary space'],

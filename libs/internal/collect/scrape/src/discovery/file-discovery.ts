@@ -126,8 +126,8 @@ async function identifyFile(path: string): Promise<string | undefined> {
   return stats && `${stats.dev}:${stats.ino}`;
 }
 
-/** Returns undefined if the file does not exist. */
-async function readContent(path: string): Promise<Buffer | string | undefined> {
+/** Returns the bytes, the reason why the file is unreadable, or undefined if it does not exist. */
+export async function readContent(path: string): Promise<Buffer | string | undefined> {
   try {
     const stats = await stat(path);
     // Reading a pipe could block forever.

@@ -1,4 +1,6 @@
 export { matchesPattern } from '../discovery/file-pattern.ts';
+export { inspectTargetFile } from '../discovery/inspect-target-file.ts';
+export type { Discovery } from '../target.ts';
 export { discoverAlertmanagers, type FoundAlertmanagers } from './alertmanager-discovery.ts';
 export { ConfigReloader } from './config-reloader.ts';
 export { expandFiles } from './expand-files.ts';

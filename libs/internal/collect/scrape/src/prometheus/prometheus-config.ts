@@ -42,8 +42,10 @@ const REFUSALS_SHOWN = 10;
 const IGNORED_SECTIONS = {
   remote_write: 'samples go only to the brokers',
   remote_read: "queries read only ringwatch's data",
-  storage: 'the brokers have their own retention and limits',
-  otlp: 'the brokers accept OTLP with their own translation',
+  storage: 'the brokers have their own retention and limits; set historyRetentionMs in brokers/settings',
+  otlp:
+    "the brokers accept OTLP with Prometheus' default translation; for promote_resource_attributes, run " +
+    `ringwatch config set brokers/settings 'promoteResourceAttributes=[NAME, …]'`,
   runtime: 'it tunes the Go runtime',
   tracing: 'ringwatch sends no traces',
 };
@@ -74,6 +76,8 @@ export async function loadPrometheusConfig(
 ): Promise<PrometheusConfig> {
   const root = await readRoot(file, env);
   for (const [key, reason] of Object.entries(IGNORED_SECTIONS)) root.ignore([key], reason);
+  root.reject(['groups'], 'this is a rule file; list it under rule_files, or use "ringwatch rules check"');
+  root.reject(['machines'], 'this is an inventory; "ringwatch deploy" checks it');
   const global = root.section('global');
   if (scope === 'scraping')
     global.ignore(['external_labels'], 'they are not added to samples; use relabel_configs');

@@ -22,6 +22,9 @@ const TRUE = /^(?:true|yes|on|y)$/i;
 const FALSE = /^(?:false|no|off|n|)$/i;
 /** The `setting` of the finding about a second YAML document. */
 export const SECOND_DOCUMENT = '---';
+const LIST_REMEDY =
+  'the file is a list, and must be a mapping; put jobs under scrape_configs, ' +
+  'and name a target file in file_sd_configs or --scrape-file (RINGWATCH_SCRAPE_FILE)';
 
 export interface ConfigSource {
   readonly file: string;
@@ -52,7 +55,9 @@ export class Section {
     const cause = findPasteError(text);
     // A no-break space can leave the YAML valid, with another structure.
     if (cause !== undefined && tree.errors.length === 0) tree.fail(cause.line, cause.remedy);
-    return new Section(source, tree, root, '');
+    if (root === undefined || tree.describe(root).kind !== 'list') return new Section(source, tree, root, '');
+    tree.fail(root.line, LIST_REMEDY);
+    return new Section(source, tree, undefined, '');
   }
 
   get env(): NodeJS.ProcessEnv {
