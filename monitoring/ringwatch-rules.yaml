@@ -849,3 +849,33 @@ groups:
             self-reports or ALERTS series
           description: Rules that read these series may miss a failure. The log of the process names the refusal and the
             limit to raise.
+  - name: ringwatch-health
+    interval: 15s
+    limit: 1000
+    rules:
+      - alert: RingwatchAgentsLockedOut
+        expr: max by (job) (last_over_time(ringwatch_health_check_failing{check="locked-out"}[1m])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The agents of the joined machines cannot connect
+          description: The system runs without --listen, so the agents buffer their reports. Start it with `--listen
+            ADDRESS --save`, or run `ringwatch join release HOST` for each machine that is gone.
+      - alert: RingwatchConfigurationLost
+        expr: max by (job) (last_over_time(ringwatch_health_check_failing{check="consul-lost"}[1m])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: Consul has lost documents that are in force
+          description: The processes keep these documents in force, but they cannot be listed or changed. Run `ringwatch
+            config refill`, or restore a snapshot of Consul.
+      - alert: RingwatchConsulOmitted
+        expr: last_over_time(ringwatch_config_former_consul[1m]) and on (job) max by (job)
+          (last_over_time(ringwatch_health_check_failing{check="consul-omitted"}[1m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The configuration was in Consul{{ if $labels.address }} at {{ $labels.address }}{{ end }}, but
+            config-sync runs without Consul
+          description: The embedded store may lack the dashboards and rules of Consul. To return, start with `--consul
+            URL --save`. To stay, run `ringwatch config refill` and `ringwatch config merge --dismiss`.

@@ -14,6 +14,7 @@ import {
   advertiseField,
   configFileFields,
   configSyncFields,
+  formerListenFields,
   hostPortField,
   S3_CREDENTIAL_SOURCES,
   selfReportFields,
@@ -173,6 +174,7 @@ export const brokerConfig = z.object({
     .default(OTLP_LIMITS.inflatedBytesMax)
     .describe('Maximum size of an OTLP request after decompression, in bytes'),
   ...queryConfig.shape,
+  ...formerListenFields(),
   ...selfReportFields(),
   ...staleAccessFields(),
   ...evaluationConfig.shape,

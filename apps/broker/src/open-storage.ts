@@ -36,7 +36,7 @@ interface OpenStorageOptions extends Pick<
 export async function openStorage(
   service: ServiceProcess<BrokerConfig>,
   options: OpenStorageOptions,
-): Promise<OpenedPartitions> {
+): Promise<OpenedPartitions & { readonly storageMetrics: StorageMetrics }> {
   const { config, logger, lifecycle, metrics } = service;
   const { certificates, settings, clock } = options;
   const sampling = { clock, logger, signal: lifecycle.signal };
@@ -78,5 +78,5 @@ export async function openStorage(
   publishBlocks(opened, metrics);
   publishRaft({ raft, control: control.group, partitions }, metrics, sampling);
   service.readiness.watchProblem('moves', () => opened.reconciliation.problem());
-  return opened;
+  return Object.assign(opened, { storageMetrics });
 }

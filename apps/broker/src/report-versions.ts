@@ -9,17 +9,22 @@ import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import type { BrokerConfig } from './config.ts';
 
-/**
- * Reports this broker's configuration versions to config-sync until the broker stops.
- * @returns the finder of config-sync, which the reports keep current.
- */
+export interface ConfigSyncContact {
+  /** The reports keep it current, unless the broker was given config-sync's address. */
+  readonly finder: ConfigSyncFinder;
+  /** Whether the last report arrived. Undefined before the first attempt. */
+  isUp: boolean | undefined;
+}
+
+/** Reports this broker's configuration versions to config-sync until the broker stops. */
 export function startVersionReports(
   { config, lifecycle, logger }: ServiceProcess<BrokerConfig>,
   { inForce }: SettingsHolder,
   consul: ConsulLogin | undefined,
   certificates: Certificates | undefined,
-): ConfigSyncFinder {
+): ConfigSyncContact {
   const finder = new ConfigSyncFinder(consul, { dataDir: config.dataDir, logger });
+  const contact: ConfigSyncContact = { finder, isUp: undefined };
   const credentials = channelCredentials(certificates, ['config-sync']);
   const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
   const clients = new UnaryClients({ ...service, method: 'ReportVersions', credentials });
@@ -41,6 +46,7 @@ export function startVersionReports(
     },
     addresses: () => finder.grpcAddresses(config.configSyncGrpc),
     send: (address, report, signal) => clients.call(address, report, signal),
+    onResult: (isReachable) => void (contact.isUp = isReachable),
     clock: systemClock,
     logger,
     signal: drained.signal,
@@ -50,5 +56,5 @@ export function startVersionReports(
     await Promise.all([reporting, finder.close()]);
     clients.close();
   });
-  return finder;
+  return contact;
 }

@@ -151,6 +151,22 @@ const summedIndex = logIndex.meta({
   deprecated: true,
 });
 
+const backend = z.object({
+  use: z.enum(['history', 'configuration', 'copy', 'config-sync']),
+  kind: z.enum(['embedded', 'redis', 'consul', 's3', 'config-sync']),
+  name: z.string().optional().meta({ description: 'The key of a further storage cluster, or of a bucket' }),
+  address: z.string().optional().meta({ description: 'The URL, without credentials' }),
+  primaries: z
+    .array(z.string())
+    .readonly()
+    .optional()
+    .meta({ description: 'The host:port of each Redis primary' }),
+  isUp: z
+    .boolean()
+    .optional()
+    .meta({ description: "Absent before the first contact, and for the broker's store" }),
+});
+
 export const statusAnswer = z
   .object({
     store: z.enum(STORE_KINDS),
@@ -178,6 +194,13 @@ export const statusAnswer = z
     }),
     keySpaceWarning: z.string().optional().meta({
       description: 'Present while another ringwatch system writes the same Redis database',
+    }),
+    backends: z
+      .array(backend)
+      .optional()
+      .meta({ description: 'The stores and servers that this broker uses' }),
+    lockedOut: z.object({ hosts: count, flags: z.string() }).optional().meta({
+      description: 'Present while joined machines cannot connect. Starting with `flags` admits them',
     }),
     defaults: z
       .object({

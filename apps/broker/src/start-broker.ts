@@ -21,7 +21,7 @@ import {
   type StorageOptions,
 } from '@ringwatch/cluster-node';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
-import { credentialsCheck, type ConfigSyncFinder } from '@ringwatch/config-store/internal';
+import { credentialsCheck } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { FairIngest, SystemIngest } from '@ringwatch/ingest';
 import { Fault, sleep } from '@ringwatch/kernel';
@@ -62,6 +62,7 @@ import { enforcesHostLimit, rolesOf, ROUTE_RIGHTS } from './call-access.ts';
 import { recordRejectedWrites } from './ingest/sender-metrics.ts';
 import { releaseAfterDeletions } from './release-memory.ts';
 import { publishBackups } from './status/backup-metrics.ts';
+import { BrokerHealth } from './status/broker-health.ts';
 import { BrokerStatus } from './status/broker-status.ts';
 import { publishClockHold } from './status/clock-metrics.ts';
 import { publishCluster } from './cluster/cluster-metrics.ts';
@@ -78,7 +79,7 @@ import { withProgress } from './progress-log.ts';
 import { openSeriesAdmin } from './query/open-series-admin.ts';
 import { ReadPath } from './query/read-path.ts';
 import { Reporters } from './ingest/reporters.ts';
-import { startVersionReports } from './report-versions.ts';
+import { startVersionReports, type ConfigSyncContact } from './report-versions.ts';
 import { commitSettings, SettingsHolder } from './settings.ts';
 import { openBackup } from './backup/open-backup.ts';
 
@@ -115,7 +116,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (legacyFolder !== undefined) await legacyFolder.begin();
   else if (restore !== undefined) await restoreSnapshot(restore, config, certificates?.current.member.name);
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
-  const { reader, settings, finder } = await followConfiguration(service, consul, certificates);
+  const { reader, settings, configSync } = await followConfiguration(service, consul, certificates);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const onRefused = (fault: Fault): void => refuseToRun(logger, fault);
   const directory = openDirectory(service, consul);
@@ -150,6 +151,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     availability,
     hasAliases,
     readPath,
+    health: new BrokerHealth(service, { opened, configSync, guardedClock: clockGuard.clock }),
   });
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;
@@ -164,7 +166,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const backup = await openBackup(opening, opened);
   const clients = new Clients(service.access, new TrustedProxies(config.trustedProxies));
   const reporters = new Reporters(clients, certificates !== undefined);
-  const findConfigSync = async () => directory?.findConfigSync(formatHostPort, finder.lastKnown);
+  const findConfigSync = async () => directory?.findConfigSync(formatHostPort, configSync.finder.lastKnown);
   const parts = {
     partitions,
     routing,
@@ -265,7 +267,8 @@ function publishStatus(
     availability,
     hasAliases,
     readPath,
-  }: { availability: WriteAvailability; hasAliases: () => boolean; readPath: ReadPath },
+    health,
+  }: { availability: WriteAvailability; hasAliases: () => boolean; readPath: ReadPath; health: BrokerHealth },
 ): BrokerStatus {
   const { partitions, logSpace, control } = opened;
   const name = processNameOf(config, certificates?.current.member.name);
@@ -274,6 +277,7 @@ function publishStatus(
     config.evaluateRules ? control.state.alerts : new Map();
   const { hostRetentionMs, redisCodec: codec, ruleIntervalMs, ruleAlertsMax } = config;
   const status = new BrokerStatus(name, partitions, logSpace, opened, settings, readAlerts, {
+    health,
     hostRetentionMs,
     logBytesMax: config.logBytesMax,
     head: { bytesMax: opened.memory.headBytes, usage: () => readPath.thread.headUsage },
@@ -320,7 +324,7 @@ async function followConfiguration(
 ): Promise<{
   readonly reader: ConfigReader;
   readonly settings: SettingsHolder;
-  readonly finder: ConfigSyncFinder;
+  readonly configSync: ConfigSyncContact;
 }> {
   const { config, logger, lifecycle, metrics } = service;
   const folder = join(config.dataDir, 'config');
@@ -331,8 +335,8 @@ async function followConfiguration(
   const credentials = credentialsCheck(reader, ['storage-clusters'], config.credentialsDir, systemClock);
   if (config.redisUrl !== undefined) service.readiness.watchProblem('credentials', credentials);
   const settings = new SettingsHolder(reader, config.redisUrl !== undefined);
-  const finder = startVersionReports(service, settings, consul, certificates);
-  return { reader, settings, finder };
+  const configSync = startVersionReports(service, settings, consul, certificates);
+  return { reader, settings, configSync };
 }
 
 /** Locks the data directory. A directory to migrate is verified first, so a rejection changes nothing. */

@@ -1,6 +1,6 @@
+import { formatHolds } from '@ringwatch/health';
 import { expect, test } from 'vitest';
 import { checkOwnClock } from './broker-clocks.ts';
-import { formatHolds } from './clock-holds.ts';
 
 const DAY_MS = 86_400_000;
 

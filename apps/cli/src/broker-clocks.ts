@@ -1,9 +1,19 @@
 /** Reads the brokers' clocks and their holds on deletion. */
 import type { Cluster } from '@ringwatch/contracts';
+import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
+import { formatTime } from '@ringwatch/health';
 import { ALLOWANCE_MS } from '@ringwatch/kernel/internal/guarded-clock';
 import { Failure, type BrokerApi } from '@ringwatch/operator-client';
-import { formatTime, type BrokerClock, type MemberClock } from './clock-holds.ts';
 import { nameOf } from './cluster-view.ts';
+
+export type BrokerClock = BrokerResponses['getClock'];
+
+export interface MemberClock {
+  readonly broker: string;
+  /** Absent if the request has failed with `error`. */
+  readonly clock?: BrokerClock;
+  readonly error?: string;
+}
 
 /** Sends `request` to each member. By default, it reads the member's clock. */
 export function readClocks(

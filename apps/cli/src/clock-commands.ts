@@ -1,8 +1,8 @@
 /** `ringwatch clock`: shows the brokers' clocks, and ends the hold on deletion after a jump. */
+import { formatHolds, formatTime } from '@ringwatch/health';
 import { EXIT, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
-import { readClocks } from './broker-clocks.ts';
-import { formatHolds, formatTime, type BrokerClock, type MemberClock } from './clock-holds.ts';
+import { readClocks, type BrokerClock, type MemberClock } from './broker-clocks.ts';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 

@@ -1,14 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
-import {
-  memberOf,
-  memberRows,
-  movesText,
-  partitionRows,
-  planText,
-  table,
-  listProblems,
-} from './cluster-view.ts';
+import { listProblems } from '@ringwatch/health';
+import { memberOf, memberRows, movesText, partitionRows, planText, table } from './cluster-view.ts';
 
 const member = (id: string, state = 'active'): ClusterMember => ({
   id,

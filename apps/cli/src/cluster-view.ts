@@ -1,18 +1,16 @@
 /** Formats the state of a cluster as text. The functions are pure. */
 import type { ClusterPlan } from '@ringwatch/cluster';
 import { isReplaced } from '@ringwatch/cluster/internal';
-import type { Cluster, ClusterLoad, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
-import { Failure, shortId, tableCell, type Recovery, formatBytes } from '@ringwatch/operator-client';
+import type { Cluster, ClusterLoad, ClusterMember } from '@ringwatch/contracts';
+import { nameOf as nameOfMember } from '@ringwatch/health';
+import { Failure, tableCell, type Recovery, formatBytes } from '@ringwatch/operator-client';
 import type { Build } from '@ringwatch/service/internal';
 
 type Members = readonly ClusterMember[];
 
-/** Brokers exchange heartbeats every second. */
-export const SILENT_MS = 3_000;
-
-/** Returns a broker's name, or its {@link shortId} if the cluster has no name for it. */
+/** Returns a broker's name, or a prefix of its id if the cluster has no name for it. */
 export function nameOf(members: Members, id: string | undefined): string {
-  return tableCell(members.find((member) => member.id === id)?.name ?? shortId(id));
+  return tableCell(nameOfMember(members, id));
 }
 
 /** Finds the member whose id starts with `given`, or whose HTTP address is `given`. */
@@ -159,92 +157,6 @@ export function recoveryText(recovery: Recovery, members: Members, isDone = fals
   const outcome = isDone ? 'restarted empty' : `to restart them empty, add --unsafe --restart-empty ${list}`;
   if (list !== '') lines.push(`partitions without a surviving replica: ${list}; ${outcome}\n`);
   return lines.join('');
-}
-
-/** Lists the cluster's problems, including the groups that would lose their quorum without `stopped`. */
-export function listProblems(
-  cluster: Cluster,
-  stopped: readonly ClusterMember[],
-  brokenLinks: readonly string[] = [],
-): readonly string[] {
-  const formation = describeFormation(cluster);
-  if (formation === undefined)
-    return [...brokenLinks, ...listOutages(cluster, stopped, brokenLinks.length > 0)];
-  return [formation];
-}
-
-/** Returns undefined unless the problems of the cluster are those of its first start. */
-export function describeFormation(cluster: Cluster): string | undefined {
-  const { isForming = false, members } = cluster;
-  if (!isForming || listOutages(cluster, []).length === 0) return undefined;
-  const awaited = members
-    .filter(({ silentMs }) => silentMs > SILENT_MS)
-    .map(({ id, addresses }) => `${nameOf(members, id)} (${addresses['http']})`);
-  const cause = awaited.length === 0 ? 'its brokers are starting' : `it waits for ${awaited.join(', ')}`;
-  return `the cluster is forming: ${cause}; retry in a few seconds`;
-}
-
-function describeSlow(
-  { id, addresses, slowResource }: ClusterMember,
-  members: readonly ClusterMember[],
-): string | undefined {
-  if (slowResource === undefined) return undefined;
-  const cause =
-    slowResource === 'disk'
-      ? 'its disk stalls; check the latency of its data directory'
-      : 'its main thread stalls; check its swapping, its CPU limit and its memory';
-  return `${nameOf(members, id)} (${addresses['http']}) is far slower than its peers: ${cause}`;
-}
-
-function listOutages(
-  { members, partitions, movesPaused, voters, load }: Cluster,
-  stopped: readonly ClusterMember[],
-  hasBrokenLinks = false,
-): readonly string[] {
-  // Without a quorum no member can be marked down, so silence is checked as well.
-  const silent = members.filter(({ state, silentMs }) => state === 'down' || silentMs > SILENT_MS);
-  const away = [...stopped, ...silent].map(({ id }) => id);
-  const numbers = (isMeant: (partition: ClusterPartition) => boolean): string =>
-    partitions.flatMap((partition, number) => (isMeant(partition) ? [number] : [])).join(', ');
-  const lacksQuorum = (ids: readonly string[]): boolean =>
-    ids.filter((id) => away.includes(id)).length >= ids.length / 2;
-  const stuck = numbers(({ replicas }) => lacksQuorum(replicas));
-  const verdict = stopped.length > 0 ? 'would have no quorum' : 'has no quorum';
-  const leaderless = numbers(({ leader }) => leader === undefined);
-  const copying = members.filter(({ id, lacksUntil }) => lacksUntil !== undefined && !away.includes(id));
-  // A recovery beside running brokers would split the cluster.
-  const needsRecovery = stopped.length === 0 && lacksQuorum(voters) && !hasBrokenLinks;
-  // A member without a vote does not affect whether another may stop, and a replaced one will not return.
-  const voting = new Set([
-    ...voters,
-    ...partitions.flatMap(({ replicas, wanted }) => [...replicas, ...wanted]),
-  ]);
-  const missed = silent.filter((member) => {
-    const isExpected = member.state === 'down' && (stopped.length > 0 || isReplaced(member, members));
-    return member.slowResource === undefined && (voting.has(member.id) || !isExpected);
-  });
-  return [
-    ...members.flatMap((member) => describeSlow(member, members) ?? []),
-    ...missed.map(({ addresses, id, silentMs, problem }) => {
-      const cause = problem === undefined ? '' : `: ${problem}`;
-      const seconds = Math.round(silentMs / 1_000);
-      return `${nameOf(members, id)} (${addresses['http']}) has been silent for ${seconds} s${cause}`;
-    }),
-    ...(leaderless === '' ? [] : [`partitions without a leader: ${leaderless}`]),
-    ...(lacksQuorum(voters) ? [`the control group ${verdict}`] : []),
-    ...(stuck === '' ? [] : [`each of these partitions ${verdict}: ${stuck}`]),
-    ...(needsRecovery
-      ? ['restart the silent brokers; if they are permanently lost, run ringwatch recover']
-      : []),
-    ...copying.map(({ addresses, id }) => {
-      return `${nameOf(members, id)} (${addresses['http']}) is still copying history`;
-    }),
-    ...(load?.moves ?? []).flatMap(({ partition, target, problem }) => {
-      const move = `the move of partition ${partition} to ${nameOf(members, target)}`;
-      return problem === undefined ? [] : [`${move} has stopped: ${tableCell(problem)}`];
-    }),
-    ...(movesPaused ? ['partition moves are paused: run ringwatch moves resume'] : []),
-  ];
 }
 
 /** Formats rows as left-aligned columns. */

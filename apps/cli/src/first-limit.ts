@@ -1,7 +1,5 @@
 /** The limit that a cluster reaches first when its load grows. */
-import type { Cluster } from '@ringwatch/contracts';
-import { asLines, type BrokerApi, type Status } from '@ringwatch/operator-client';
-import { nameOf } from './cluster-view.ts';
+import { asLines, type Status } from '@ringwatch/operator-client';
 
 type LimitUse = NonNullable<Status['capacity']>[number];
 
@@ -18,15 +16,12 @@ const LIMITS: Readonly<Record<LimitUse['limit'], string>> = {
 };
 
 /** Unreachable brokers and older releases do not count. */
-export async function readFirstLimit(api: BrokerApi, { members }: Cluster): Promise<FirstLimit | undefined> {
-  const requests = members.map(async (member) => {
-    const status = await api
-      .member(member)
-      .status()
-      .catch(() => undefined);
-    return (status?.capacity ?? []).map((use) => ({ ...use, broker: nameOf(members, member.id) }));
-  });
-  const uses = (await Promise.all(requests)).flat();
+export function findFirstLimit(
+  brokers: readonly { readonly name: string; readonly status: Status | undefined }[],
+): FirstLimit | undefined {
+  const uses = brokers.flatMap(({ name, status }) =>
+    (status?.capacity ?? []).map((use) => ({ ...use, broker: name })),
+  );
   return uses.toSorted((a, b) => b.used - a.used)[0];
 }
 

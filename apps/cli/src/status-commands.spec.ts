@@ -94,3 +94,45 @@ test('status names the most used limit of any broker, and an older broker has no
     broker: 'cccccccc',
   });
 });
+
+/** Runs a command against one broker, whose responses `routes` extend. */
+async function runOnBroker(routes: Readonly<Record<string, object>>, ...words: string[]): Promise<string> {
+  const broker = await serve(({ pathname }, { headers: { host = '' } }) => {
+    if (pathname === '/api/v1/load') return { status: 404 };
+    if (pathname === '/api/v1/cluster') return clusterAt([host]);
+    return { settings: { historyRetentionMs: 86_400_000 }, ...routes[pathname] };
+  });
+  return (await ringwatch('--broker', broker.address, ...words)).stdout;
+}
+
+test('a clock hold is a warning of status and health', async () => {
+  const routes = { '/api/v1/cluster/clock': { timeMs: 9, guardedMs: 0, hold: { remainingMs: 3_600_000 } } };
+  const status = await runOnBroker(routes, 'status');
+  expect(status).toMatch(/^aaaaaaaa: deletion is held for 1h0m[^]*^warning: deletion is held on aaaaaaaa/m);
+  expect(status).not.toContain('all is well');
+  expect(JSON.parse(await runOnBroker(routes, 'health', '--json'))).toMatchObject({ healthy: true });
+  expect(JSON.parse(await runOnBroker(routes, 'health', '--json', '--strict'))).toMatchObject({
+    healthy: false,
+  });
+});
+
+test('a failed probe of config-sync is a warning only if the user gave its address', async () => {
+  const closed = await serve(() => ({}));
+  await closed.close();
+  const backend = {
+    use: 'config-sync',
+    kind: 'config-sync',
+    address: `http://${closed.address}`,
+    isUp: true,
+  };
+  const routes = { '/api/v1/status': { backends: [backend] } };
+  expect(await runOnBroker(routes, 'health')).toBe('all is well\n');
+  expect(await runOnBroker(routes, 'health', '--config-sync', closed.address)).toContain(
+    `warning: config-sync (${closed.address}) does not respond`,
+  );
+});
+
+test("a server's text cannot forge a line of health", async () => {
+  const routes = { '/readyz': { checks: { log: { state: 'degraded', detail: 'full\nall is well' } } } };
+  expect(await runOnBroker(routes, 'health')).toMatch(/^aaaaaaaa \(.*\): full\\nall is well\n$/);
+});

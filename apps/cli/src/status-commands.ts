@@ -1,25 +1,24 @@
 /** The commands that show the state of a cluster and change nothing. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Cluster, ClusterMember } from '@ringwatch/contracts';
-import { asLines, EXIT, plural, tableCell, type BrokerApi, type Status } from '@ringwatch/operator-client';
-import type { Command } from 'commander';
-import { formatBackups } from './backup-ages.ts';
-import { readClocks } from './broker-clocks.ts';
-import { formatHolds } from './clock-holds.ts';
+import type { Cluster } from '@ringwatch/contracts';
 import {
+  describeBackends,
   describeFormation,
-  memberRows,
-  movesText,
-  nameOf,
-  partitionRows,
-  table,
+  formatHolds,
+  listFindings,
   listProblems,
-} from './cluster-view.ts';
+  type Finding,
+  type Severity,
+} from '@ringwatch/health';
+import { asLines, EXIT, plural, tableCell, type BrokerApi, type Status } from '@ringwatch/operator-client';
+import { Option, type Command } from 'commander';
+import { formatBackups } from './backup-ages.ts';
+import { memberRows, movesText, partitionRows, table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
-import { compareViews } from './compare-views.ts';
 import { findZoneOrMember } from './find-member.ts';
-import { formatFirstLimit, readFirstLimit } from './first-limit.ts';
+import { findFirstLimit, formatFirstLimit } from './first-limit.ts';
 import { printWarnings } from './confirm.ts';
+import { collectEvidence, readViews, type EvidenceFlags } from './health-evidence.ts';
 import { withListing } from './listing-command.ts';
 import { formatLoad, formatLoadSummary, readLoad } from './load-ranking.ts';
 
@@ -31,12 +30,24 @@ const CLEAR = Buffer.from('\u001B[H\u001B[J');
 interface Findings {
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
+  /** The text of an alert has no remedy. */
+  readonly hasAlertWarnings: boolean;
+}
+
+interface StatusFlags extends EvidenceFlags {
+  readonly watch?: boolean;
+  readonly load?: boolean;
+}
+
+interface HealthFlags extends EvidenceFlags {
+  readonly without?: string;
+  readonly strict?: boolean;
 }
 
 interface Description {
   readonly response: object;
   readonly text: string;
-  readonly warning?: string | undefined;
+  readonly notices?: readonly string[];
 }
 
 export function addStatusCommands(program: Command, context: CommandContext): void {
@@ -45,25 +56,29 @@ export function addStatusCommands(program: Command, context: CommandContext): vo
 }
 
 function addListingCommands(program: Command, { api, print }: CommandContext): void {
-  program
+  const statusCommand = program
     .command('status')
     .description(
-      'show the brokers, the heaviest senders, hosts and queries, the last backup and any problems',
+      'show the brokers and back ends, the heaviest senders, hosts and queries, backups and problems',
     )
     .option('--watch', 'refresh every second')
-    .option('--load', 'show only the senders, hosts and queries, with 20 rows each')
-    .action(
-      async ({ watch = false, load = false }: { readonly watch?: boolean; readonly load?: boolean }) => {
-        for (;;) {
-          const { response, text, warning } = await (load ? describeLoad(api()) : describeStatus(api()));
-          if (watch && program.opts()['json'] !== true) process.stdout.write(CLEAR);
-          print(response, text);
-          if (warning !== undefined) printWarnings([warning]);
-          if (!watch) return;
-          await delay(WATCH_EVERY_MS);
-        }
-      },
-    );
+    .option('--load', 'show only the senders, hosts and queries, with 20 rows each');
+  withProcessOptions(statusCommand).action(async () => {
+    const flags = statusCommand.optsWithGlobals<StatusFlags>();
+    const { watch = false, load = false } = flags;
+    for (;;) {
+      const {
+        response,
+        text,
+        notices = [],
+      } = await (load ? describeLoad(api()) : describeStatus(api(), flags));
+      if (watch && program.opts()['json'] !== true) process.stdout.write(CLEAR);
+      print(response, text);
+      printWarnings(notices);
+      if (!watch) return;
+      await delay(WATCH_EVERY_MS);
+    }
+  });
 
   const membersCommand = program
     .command('members')
@@ -79,7 +94,7 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
     const builds = new Map(members.map(({ id, build }) => [id, build]));
     const listing = table(memberRows(cluster, Date.now(), builds)) + movesText(cluster);
     const formation = describeFormation(cluster);
-    print({ ...cluster, members }, formation === undefined ? listing : `${listing}\n${formation}\n`);
+    print({ ...cluster, members }, formation === undefined ? listing : `${listing}\n${asLines([formation])}`);
   });
 
   const partitions = program
@@ -92,27 +107,26 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
 }
 
 function addDiagnosticCommands(program: Command, { api, print }: CommandContext): void {
-  program
+  const health = program
     .command('health')
     .description(`list problems, including built-in alerts, and exit with ${EXIT.failed} if there are any`)
     .option('--without <broker|zone>', 'check whether this broker or zone can be stopped safely')
-    .option('--strict', 'count warnings as problems')
-    .action(async ({ without, strict = false }: { readonly without?: string; readonly strict?: boolean }) => {
-      const cluster = await api().cluster(true);
-      const stopped = without === undefined ? [] : await findZoneOrMember(api(), cluster, without);
-      // Readiness checks and alerts do not affect whether a broker can be stopped.
-      const findings =
-        without === undefined
-          ? await collectFindings(api(), cluster, await api().status())
-          : { problems: await findClusterProblems(api(), cluster, stopped), warnings: [] };
-      const { warnings } = findings;
-      const problems = strict ? [...findings.problems, ...warnings] : findings.problems;
-      const healthy = problems.length === 0;
-      print({ healthy, problems, warnings }, formatFindings(findings));
-      if (warnings.length > 0 && process.stderr.isTTY)
-        process.stderr.write("The dashboard's Alerts page shows the remedy for each warning.\n");
-      if (!healthy) process.exitCode = EXIT.failed;
-    });
+    .option('--strict', 'count warnings as problems');
+  withProcessOptions(health).action(async () => {
+    const flags = health.optsWithGlobals<HealthFlags>();
+    const cluster = await api().cluster(true);
+    const findings =
+      flags.without === undefined
+        ? sortFindings(listFindings(await collectEvidence(api(), flags, cluster, await api().status())))
+        : await checkStop(api(), cluster, flags.without);
+    const { warnings } = findings;
+    const problems = flags.strict === true ? [...findings.problems, ...warnings] : findings.problems;
+    const healthy = problems.length === 0;
+    print({ healthy, problems, warnings }, formatFindings(findings));
+    if (findings.hasAlertWarnings && process.stderr.isTTY)
+      process.stderr.write("The dashboard's Alerts page shows the remedy for each warning.\n");
+    if (!healthy) process.exitCode = EXIT.failed;
+  });
 
   program
     .command('debug')
@@ -127,24 +141,36 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
     });
 }
 
-async function describeStatus(api: BrokerApi): Promise<Description> {
+function withProcessOptions(command: Command): Command {
+  const gateway = new Option('--gateway <url>', 'also check these gateways, separated by commas');
+  return command
+    .addOption(gateway.env('RINGWATCH_GATEWAY'))
+    .option('--config-sync <address>', 'host:port of config-sync; default: as reported by the broker');
+}
+
+async function describeStatus(api: BrokerApi, flags: EvidenceFlags): Promise<Description> {
   const cluster = await api.cluster(true);
   const status = await api.status();
-  const [findings, clocks, firstLimit, ranking] = await Promise.all([
-    collectFindings(api, cluster, status),
-    readClocks(api, cluster),
-    readFirstLimit(api, cluster),
+  const [evidence, ranking] = await Promise.all([
+    collectEvidence(api, flags, cluster, status),
     readLoad(api).catch((error: Error) => error),
   ]);
+  const { brokers } = evidence;
+  const found = listFindings(evidence);
+  const findings = sortFindings(found);
+  const { problems, warnings } = findings;
+  const firstLimit = findFirstLimit(brokers);
   const listing = table(memberRows(cluster, Date.now())) + movesText(cluster);
   const isRanked = !(ranking instanceof Error);
   const load = isRanked ? formatLoadSummary(ranking) : asLines([ranking.message]);
-  const storage =
-    formatRetention(status) + formatFirstLimit(firstLimit) + formatBackups(cluster) + formatHolds(clocks);
+  const backends = describeBackends(brokers);
+  const holds = formatHolds(brokers.map(({ name, clock }) => ({ broker: tableCell(name), clock })));
+  const storage = formatRetention(status) + formatFirstLimit(firstLimit) + formatBackups(cluster) + holds;
+  const details = asLines(backends) + storage + formatStoreSwitch(status);
   return {
-    response: { ...cluster, ...(isRanked && { ranking }), firstLimit },
-    text: `${listing}\n${load}\n${storage}${formatStoreSwitch(status)}${formatFindings(findings)}`,
-    warning: status.hostRetentionWarning,
+    response: { ...cluster, ...(isRanked && { ranking }), firstLimit, backends, problems, warnings },
+    text: `${listing}\n${load}\n${details}${formatFindings(findings)}`,
+    notices: selectLines(found, 'notice'),
   };
 }
 
@@ -153,35 +179,24 @@ async function describeLoad(api: BrokerApi): Promise<Description> {
   return { response: ranking, text: formatLoad(ranking) };
 }
 
-async function collectFindings(api: BrokerApi, cluster: Cluster, status: Status): Promise<Findings> {
-  const [outages, checks] = await Promise.all([
-    findClusterProblems(api, cluster, []),
-    failedChecks(api, cluster),
-  ]);
-  // A broker of an older release omits these fields.
-  const { problems = [], warnings = [] } = status;
+/** Readiness checks and alerts do not affect whether a broker can be stopped. */
+async function checkStop(api: BrokerApi, first: Cluster, brokerOrZone: string): Promise<Findings> {
+  const stopped = await findZoneOrMember(api, first, brokerOrZone);
+  const { cluster, brokenLinks } = await readViews(api, first);
+  const problems = listProblems(cluster, stopped, brokenLinks).map((problem) => tableCell(problem));
+  return { problems, warnings: [], hasAlertWarnings: false };
+}
+
+function sortFindings(findings: readonly Finding[]): Findings {
   return {
-    problems: [...outages, ...checks, ...problems.map((alert) => tableCell(alert))],
-    warnings: warnings.map((alert) => tableCell(alert)),
+    problems: selectLines(findings, 'problem'),
+    warnings: selectLines(findings, 'warning'),
+    hasAlertWarnings: findings.some(({ severity, isAlert }) => isAlert && severity === 'warning'),
   };
 }
 
-/** The other views matter even if the first shows no fault: a link between two of them may be cut. */
-async function findClusterProblems(
-  api: BrokerApi,
-  first: Cluster,
-  stopped: readonly ClusterMember[],
-): Promise<readonly string[]> {
-  const requests = first.members.map(async (member) => {
-    const view = await api
-      .member(member)
-      .ownView()
-      .catch(() => undefined);
-    return view === undefined ? [] : [[member.id, view] as const];
-  });
-  const responses = await Promise.all(requests);
-  const { cluster, brokenLinks } = compareViews(first, responses.flat());
-  return listProblems(cluster, stopped, brokenLinks);
+function selectLines(findings: readonly Finding[], wanted: Severity): string[] {
+  return findings.filter(({ severity }) => severity === wanted).map(({ text }) => tableCell(text));
 }
 
 function formatRetention({ settings, effectiveRetentionMs = Infinity }: Status): string {
@@ -197,20 +212,8 @@ function formatStoreSwitch({ storeSwitch }: Status): string {
   return storeSwitch === undefined ? '' : `store: ${storeSwitch.detail}\n`;
 }
 
-function formatFindings({ problems, warnings }: Findings): string {
+function formatFindings({ problems, warnings, hasAlertWarnings }: Findings): string {
   const lines = [...problems, ...warnings.map((warning) => `warning: ${warning}`)];
-  if (warnings.length > 0) lines.push('The Alerts page and `ringwatch alerts --json` give the remedies.');
+  if (hasAlertWarnings) lines.push('The Alerts page and `ringwatch alerts --json` give the remedies.');
   return lines.length === 0 ? 'all is well\n' : `${lines.join('\n')}\n`;
-}
-
-/** The failed readiness checks of each broker. An unreachable broker is reported by `listProblems`. */
-async function failedChecks(api: BrokerApi, { members }: Cluster): Promise<readonly string[]> {
-  const checks = members.map(async ({ id, addresses }) => {
-    const details = await api
-      .at(addresses['http'])
-      .failedChecks()
-      .catch(() => []);
-    return details.map((detail) => `${nameOf(members, id)} (${addresses['http']}): ${detail}`);
-  });
-  return (await Promise.all(checks)).flat();
 }

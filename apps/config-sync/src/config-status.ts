@@ -5,6 +5,7 @@ import {
   type RelayReport,
   type SourceStatus,
 } from '@ringwatch/config-store';
+import { READINESS } from '@ringwatch/health';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import type { AuthorityName } from './document-answer.ts';
 import type { StatusAnswer } from './rest-schemas.ts';
@@ -20,7 +21,7 @@ export class ConfigStatus {
   /** Registers the checks and gauges. */
   publish(metrics: Metrics, readiness: Readiness): void {
     readiness.watch(this.authority, () => checkOf(this.#source('authority'), 'no writes: '));
-    readiness.watchProblem('carry-over', this.readCarryOverProblem);
+    readiness.watchProblem(READINESS.unmerged, this.readCarryOverProblem);
     const gauge = (name: string, help: string, read: () => number) =>
       metrics.gauge(`ringwatch_config_${name}`, help, [], read);
     gauge('unreadable', 'Documents that are unreadable in the source of truth', () => {

@@ -29,7 +29,7 @@ export async function openConfigStore(
 ): Promise<OpenConfigStore> {
   const snapshotPath = join(dataDir, 'snapshot');
   const source = await openSourceOfTruth({ dataDir, snapshotPath, login, logger });
-  const { kv, embedded, carryOver } = source;
+  const { kv, embedded, carryOver, sourceRecord } = source;
   const copy = redisUrl === undefined ? undefined : new RedisCopy({ url: redisUrl, logger });
   const version = new ClusterVersion({ brokers, consul: login, embedded, certificates });
   const alertRules = {
@@ -52,7 +52,7 @@ export async function openConfigStore(
   return {
     ...source,
     store,
-    recovery: new RecoverySources({ kv, copy, reader: store.reader, carryOver }),
+    recovery: new RecoverySources({ kv, copy, reader: store.reader, carryOver, sourceRecord }),
     close: async () => {
       await store.close();
       copy?.close();

@@ -1,4 +1,5 @@
 /** Opens Consul or the embedded store, and handles a change from one to the other. */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   CarryOver,
@@ -6,8 +7,10 @@ import {
   readEmbeddedFile,
   readSavedDocuments,
   returnToEmbedded,
+  SourceRecord,
 } from '@ringwatch/config-store/internal';
 import { ConsulKv, EmbeddedConsul, type KvStore } from '@ringwatch/consul-client';
+import { withoutCredentials } from '@ringwatch/health';
 import { SingleFlight, type Logger } from '@ringwatch/kernel';
 import { systemClock as clock } from '@ringwatch/kernel/system';
 import type { ConsulLogin } from '@ringwatch/service';
@@ -18,6 +21,7 @@ export interface OpenSourceOfTruth {
   readonly embedded: EmbeddedConsul | undefined;
   /** Set if Consul is used. */
   readonly carryOver: CarryOver | undefined;
+  readonly sourceRecord: SourceRecord;
   readonly close: () => Promise<void>;
 }
 
@@ -34,10 +38,16 @@ export async function openSourceOfTruth(options: SourceOptions): Promise<OpenSou
   const path = join(dataDir, 'kv');
   const record = new CarryOverFile(join(dataDir, 'carry-over.json'));
   const snapshot = await readSavedDocuments(snapshotPath);
+  const sourceRecord = await SourceRecord.open({
+    path: join(dataDir, 'source.json'),
+    consul: login && withoutCredentials(login.url),
+    showsConsul: (await record.read()) !== undefined || (existsSync(snapshotPath) && !existsSync(path)),
+    logger,
+  });
   if (login === undefined) {
     const embedded = await EmbeddedConsul.open({ path });
     await returnToEmbedded({ embedded, snapshot, record, clock, logger });
-    return { kv: embedded, embedded, carryOver: undefined, close: () => embedded.close() };
+    return { kv: embedded, embedded, carryOver: undefined, sourceRecord, close: () => embedded.close() };
   }
   // An earlier state would look like a rollback, and a write that restores it would count as unchanged.
   const consul = new ConsulKv({ ...login, consistentReads: true });
@@ -53,5 +63,5 @@ export async function openSourceOfTruth(options: SourceOptions): Promise<OpenSou
     consul.close();
     await running;
   };
-  return { kv: carryOver.kv, embedded: undefined, carryOver, close };
+  return { kv: carryOver.kv, embedded: undefined, carryOver, sourceRecord, close };
 }

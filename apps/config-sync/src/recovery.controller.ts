@@ -49,7 +49,7 @@ export class RecoveryController {
     post: 'embedded/dismiss',
     right: 'configure:*',
     id: 'dismissEmbedded',
-    summary: 'Ends the warning about embedded documents that Consul lacks',
+    summary: 'Ends the warning about embedded documents that Consul lacks, or about an omitted Consul',
   })
   dismissEmbedded(): Promise<void> {
     return this.sources.dismissEmbedded();

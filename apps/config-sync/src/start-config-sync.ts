@@ -20,6 +20,7 @@ import { ConfigStatus } from './config-status.ts';
 import { ConfigSyncModule } from './config-sync.module.ts';
 import { mountKv } from './kv-routes.ts';
 import { openConfigStore } from './open-config-store.ts';
+import { publishHealth } from './publish-health.ts';
 import { publishStorages } from './publish-storages.ts';
 import { registerEmbedded } from './register-embedded.ts';
 import { reportSelf } from './report-self.ts';
@@ -55,6 +56,7 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
   const authority = embedded === undefined ? 'consul' : 'embedded';
   const status = new ConfigStatus(store, authority, () => opened.carryOver?.problem);
   status.publish(metrics, readiness);
+  publishHealth(service, opened);
   publishConfigCopy(metrics, store);
   publishStorages(service, opened, consul);
   const trustedProxies = new TrustedProxies(config.trustedProxies);

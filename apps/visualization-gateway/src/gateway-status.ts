@@ -1,3 +1,5 @@
+import { publishChecks } from '@ringwatch/health';
+import { systemClock } from '@ringwatch/kernel/system';
 import type { FleetView, FleetViews, QueryBrokers } from '@ringwatch/query-frontend';
 import type { statusResponse } from '@ringwatch/query-frontend/response-schemas';
 import type { Metrics, Readiness } from '@ringwatch/service';
@@ -53,6 +55,7 @@ export class GatewayStatus {
       return { state: 'degraded', detail: missing.join('; ') || state };
     });
     readiness.watch('settings', () => settings.check());
+    publishChecks(metrics, systemClock, () => ({ gateways: [{ name: 'gateway', ...readiness.report() }] }));
     const gauge = (name: string, help: string, read: () => number): void => {
       metrics.gauge(name, help, [], read);
     };

@@ -129,7 +129,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       admission,
       quic,
       clients,
-      setup: new Setup(config.launch, clients, brokers, alerts.receivers, logger),
+      setup: new Setup(config.launch, clients, brokers, alerts.receivers, logger, config.formerListen),
       sessions,
       status,
       readiness,

@@ -20,7 +20,7 @@ import type { ReadMode } from './mode/read-mode.ts';
 import { ConsulFollower } from './read/consul-follower.ts';
 import { CopyFollower } from './read/copy-follower.ts';
 import { whyUnreadable } from './read/copy-view.ts';
-import type { ViewListener } from './read/family-view.ts';
+import type { FamilyView, ViewListener } from './read/family-view.ts';
 import { SnapshotKeeper } from './read/snapshot-keeper.ts';
 import { SourceState } from './read/source-state.ts';
 import { readSnapshot, type Snapshot } from './snapshot-file.ts';
@@ -29,6 +29,8 @@ import { NO_VERSION, type ConfigVersion } from './version.ts';
 import { Wakeup } from './wakeup.ts';
 
 const START_WAIT_MS = 5_000;
+/** A new document may arrive from the Redis copy before the source of truth lists it. */
+const LISTING_LAG_MS = 5_000;
 const IDLE_MS = 60_000;
 
 export interface ConfigReaderOptions {
@@ -75,6 +77,8 @@ export class ConfigReader {
   readonly #logger: Logger;
   readonly #table = new DocumentTable();
   readonly #states = new Map<Source, SourceState>();
+  /** The latest listing of each family in the source of truth. */
+  readonly #listings = new Map<Family, Pick<FamilyView, 'documents' | 'unreadable'>>();
   readonly #listeners = new Set<(document: ConfigDocument) => void>();
   readonly #end = new AbortController();
   readonly #standbyWakeup: Wakeup;
@@ -173,6 +177,21 @@ export class ConfigReader {
     return this.#table.documents;
   }
 
+  /**
+   * @internal The documents in force that the source of truth lacked in its latest listing. A reader that
+   * stands by has outdated listings, so this requires `alwaysDual`.
+   */
+  get lostDocuments(): readonly ConfigDocument[] {
+    if (this.#states.get('authority')?.status.fault !== undefined) return [];
+    const nowMs = this.#clock.nowMs();
+    return this.#table.documents.filter(({ family, key, text, atMs }) => {
+      const listing = this.#listings.get(family);
+      if (listing === undefined || text === undefined || Math.abs(nowMs - atMs) < LISTING_LAG_MS)
+        return false;
+      return !listing.documents.has(key) && !listing.unreadable.has(key);
+    });
+  }
+
   /** Writes the snapshot and stops following the sources. */
   async close(): Promise<void> {
     this.#end.abort();
@@ -210,6 +229,7 @@ export class ConfigReader {
   #viewListener(source: Source, state: SourceState): ViewListener {
     return ({ family, documents, unreadable }, changes) => {
       state.recordUnreadable(family, unreadable);
+      if (source === 'authority') this.#listings.set(family, { documents, unreadable });
       if (source === 'redis' && this.#isCopyUnused()) return;
       if (changes !== undefined && !state.held.has(family))
         return this.#notify(this.#table.update(family, changes, source));

@@ -239,6 +239,11 @@ export class ConfigStore {
     return this.#reader;
   }
 
+  /** @internal See {@link ConfigReader.lostDocuments}. */
+  get lostDocuments(): readonly ConfigDocument[] {
+    return this.#reader.lostDocuments;
+  }
+
   /** The status of each source. */
   get sources(): readonly SourceStatus[] {
     return this.#reader.sources;

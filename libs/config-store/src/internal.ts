@@ -21,6 +21,7 @@ export { normalizeDocument } from './write/normalize.ts';
 export { CarryOver } from './carry-over/carry-over.ts';
 export { CarryOverFile } from './carry-over/carry-over-record.ts';
 export { readEmbeddedFile } from './carry-over/embedded-contents.ts';
+export { SourceRecord } from './carry-over/source-record.ts';
 export { returnToEmbedded } from './carry-over/return-to-embedded.ts';
 export {
   findEpochAhead,

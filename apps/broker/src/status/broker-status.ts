@@ -16,12 +16,14 @@ import type { PartitionReplica } from '@ringwatch/replica/internal';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { BUILD } from '@ringwatch/service/internal';
 import type { StatusAnswer } from '../rest-schemas.ts';
+import type { BrokerHealth } from './broker-health.ts';
 import type { SettingsHolder } from '../settings.ts';
 import { describeShortHostRetention } from '../retention/host-retention-warning.ts';
 
 const PACKED = packedTierOf(MAIN_CLUSTER);
 
 interface StatusOptions extends Pick<CapacitySources, 'head' | 'series'> {
+  readonly health: BrokerHealth;
   readonly logBytesMax: number;
   readonly hostRetentionMs?: number | undefined;
   readonly readDefaults?: () => StatusAnswer['defaults'];
@@ -52,6 +54,12 @@ export class BrokerStatus {
       log: { bytesMax: options.logBytesMax, retainedMs: logSpace.retainedMs, bytesPerMs },
       busyMs: () => performance.eventLoopUtilization().active,
     });
+  }
+
+  /** Like {@link read}, after an update of the parts that need I/O. */
+  async readCurrent(): Promise<StatusAnswer> {
+    await this.options.health.refresh();
+    return this.read();
   }
 
   read(): StatusAnswer {
@@ -86,7 +94,7 @@ export class BrokerStatus {
       keySpaceWarning: this.stores.keySpace?.warning,
       effectiveRetentionMs: this.#retention.effectiveMs,
       capacity: this.#capacity.read(),
-      hostRetentionWarning: describeShortHostRetention(this.settings, this.options.hostRetentionMs),
+      ...this.#readEvidence(),
       defaults: this.options.readDefaults?.(),
       storeState: this.#failing.size === 0 ? 'ok' : 'failing',
       hosts: this.#sum(({ reader }) => reader.hostRetention.listedCount),
@@ -187,6 +195,13 @@ export class BrokerStatus {
     readiness.watch('partitions', () => this.#partitionsCheck(availability.canCommit));
     readiness.watch('store', () => this.#storeCheck());
     readiness.watch('log', () => this.#logCheck());
+    this.options.health.publish(() => this.#readEvidence());
+  }
+
+  /** The fields of the status that the health checks read. */
+  #readEvidence(): Pick<StatusAnswer, 'backends' | 'lockedOut' | 'hostRetentionWarning'> {
+    const hostRetentionWarning = describeShortHostRetention(this.settings, this.options.hostRetentionMs);
+    return { ...this.options.health.read(), hostRetentionWarning };
   }
 
   /** A full Redis refuses writes instead of shortening the retention. */

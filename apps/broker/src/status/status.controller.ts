@@ -22,8 +22,8 @@ export class StatusController {
     summary: 'Returns log, store and settings status',
     response: statusAnswer,
   })
-  read(): StatusAnswer {
-    return this.status.read();
+  read(): Promise<StatusAnswer> {
+    return this.status.readCurrent();
   }
 
   /** The module is loaded on demand, to save memory in an idle broker. */

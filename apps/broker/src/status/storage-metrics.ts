@@ -16,6 +16,7 @@ export class StorageMetrics {
   readonly #recordWrite: (ms: number) => void;
   #writeErrors = 0;
   #rollupErrors = 0;
+  #probes: ProbeResults = [];
 
   constructor(
     private readonly metrics: Metrics,
@@ -27,6 +28,11 @@ export class StorageMetrics {
     metrics.counter('ringwatch_store_write_errors_total', help, [], () => this.#writeErrors);
     const rollupHelp = 'Failed builds of summaries and rollups, outside outages of the store';
     metrics.counter('ringwatch_rollup_errors_total', rollupHelp, [], () => this.#rollupErrors);
+  }
+
+  /** The latest probe of each storage cluster. */
+  get probes(): ProbeResults {
+    return this.#probes;
   }
 
   /** Returns `target` with measured writes, and counts its failed rollups. */
@@ -107,11 +113,11 @@ export class StorageMetrics {
     );
     let isUp = false;
     let probeErrors = 0;
-    let results: ProbeResults = [];
-    publishStorageClusters(this.metrics, () => results);
+    publishStorageClusters(this.metrics, () => this.#probes);
     publishConnection(this.metrics, 'redis', () => ({ isUp, errors: probeErrors + this.#writeErrors }));
     void samplePeriodically(this.context, async () => {
-      results = await clusters.readServers();
+      const results = await clusters.readServers();
+      this.#probes = results;
       const failures = results.filter((result) => result.servers === undefined).length;
       isUp = failures === 0;
       probeErrors += failures;

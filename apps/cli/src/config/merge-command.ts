@@ -26,7 +26,10 @@ export async function merge(api: ConfigApi, flags: MergeFlags): Promise<Outcome>
   const { include = [], overwrite = [], dryRun = false } = flags;
   if (flags.dismiss === true) {
     await api.dismissEmbedded();
-    return { response: { dismissed: true }, lines: ['dismissed the embedded documents; nothing was copied'] };
+    // A token may have the right to dismiss, and not to read the status.
+    const status = await api.status().catch(() => undefined);
+    const subject = status?.authority.store === 'embedded' ? 'the former Consul' : 'the embedded documents';
+    return { response: { dismissed: true }, lines: [`dismissed ${subject}; nothing was copied`] };
   }
   const { stored, embedded } = await api.mergeSources();
   const sources = [{ name: 'embedded', ...embedded }];

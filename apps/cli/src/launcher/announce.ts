@@ -1,10 +1,7 @@
 /** Prints the summary of a system that is up, and the notices that need a running system. */
 import { toFault } from '@ringwatch/kernel';
-import { readCarryOverWarning } from './carry-over-warning.ts';
 import type { Endpoints } from './endpoints.ts';
 import { finaliseHint } from './finalise-hint.ts';
-import { readHoldWarning } from './hold-warning.ts';
-import { readHostRetentionWarning } from './host-retention-warning.ts';
 import {
   describeJoin,
   describeLocalClients,
@@ -16,6 +13,7 @@ import type { GetJson } from './local-json.ts';
 import { describeQuic } from './quic-summary.ts';
 import type { LocalServices } from './services/local-services.ts';
 import type { StartOptions } from './start-options.ts';
+import { readStartWarnings } from './start-warnings.ts';
 import { describeSystem, summarizeSystem } from './system-summary.ts';
 
 export interface RunningSystem {
@@ -47,11 +45,8 @@ export async function announce(
   // One write, so that a reader that waits for the page's URL also has the join command.
   console.log([await describe(system), ...notices].join('\n'));
   const brokerUrl = endpoints.url('broker');
-  const found = await Promise.all([
-    readHoldWarning(brokerUrl, get),
-    readCarryOverWarning(endpoints.url('sync'), get),
-    readHostRetentionWarning(brokerUrl, system.env, get),
-  ]);
+  const urls = { broker: brokerUrl, configSync: endpoints.url('sync') };
+  const found = await readStartWarnings(urls, system.env, get);
   for (const warning of [...warnings, ...found])
     if (warning !== undefined) console.error(`ringwatch: warning: ${warning}`);
   const hints = [

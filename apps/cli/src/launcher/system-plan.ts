@@ -5,6 +5,7 @@ import { readMemoryLimit } from '@ringwatch/service/internal';
 import type { App } from './app-bundles.ts';
 import { chooseCopyUrl } from './config-copy.ts';
 import type { Endpoints } from './endpoints.ts';
+import { describeFormerListen } from './former-listen.ts';
 import type { SecuredSystem } from './listen/secured-system.ts';
 import { brokerNames } from './ports.ts';
 import { quicPortOf } from './quic-summary.ts';
@@ -87,6 +88,7 @@ export function planSystem(
   const memory = { RINGWATCH_MEMORY_BYTES: env['RINGWATCH_MEMORY_BYTES'] || String(brokerMemory) };
   const labels = (options.externalLabels ?? []).map((label) => `--external-label=${label}`);
   const configSync = { RINGWATCH_CONFIG_SYNC_GRPC: local('syncGrpc') };
+  const formerListen = { RINGWATCH_FORMER_LISTEN: describeFormerListen(options, env) };
   const consulUrl = consul ?? endpoints.url('sync');
   const copy = chooseCopyUrl(options);
   const backends = [
@@ -109,6 +111,7 @@ export function planSystem(
         RINGWATCH_REDIS_URL: redis,
         RINGWATCH_CONFIG_REDIS_URL: copy,
         ...configSync,
+        ...formerListen,
         ...notifications,
         ...memory,
       }),
@@ -132,6 +135,7 @@ export function planSystem(
         RINGWATCH_LAUNCH: describeLaunch(options, endpoints, secured),
         RINGWATCH_CONFIG_SYNC_URL: endpoints.url('sync'),
         ...configSync,
+        ...formerListen,
         ...notifications,
       },
     ),

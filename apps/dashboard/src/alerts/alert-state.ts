@@ -4,7 +4,7 @@ import { useLayoutEffect } from 'preact/hooks';
 import { isPartial } from '../chart/prometheus-api.ts';
 import { usePolled, type Polled } from '../chart/use-polled.ts';
 import { viewer } from '../live/viewer.ts';
-import { activeAlerts, firingByHost } from './active-alerts.ts';
+import { activeAlerts, firingByHost, needsAttention } from './active-alerts.ts';
 import { getOverview, type RuleListing } from './rules-api.ts';
 
 const REFRESH_MS = 5_000;
@@ -33,6 +33,16 @@ export const allAlerts = computed(() => activeAlerts(listing.value?.groups ?? []
 
 /** The firing and pending alerts. */
 export const alerts = computed(() => allAlerts.value.filter(({ state }) => state !== 'resolved'));
+
+export const SYSTEM_RULE_PREFIX = 'Ringwatch';
+
+/** The firing alerts about ringwatch itself. A large fleet nearly always has a target that is down. */
+export const systemAlerts = computed(() =>
+  alerts.value.filter((alert) => {
+    const { name } = alert.rule;
+    return needsAttention(alert) && name.startsWith(SYSTEM_RULE_PREFIX) && name !== 'RingwatchTargetDown';
+  }),
+);
 
 /** Counts the changes of silences on this page. Each change reloads the alerts and the silences. */
 export const silenceChanges = signal(0);

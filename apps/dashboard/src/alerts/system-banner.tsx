@@ -2,15 +2,12 @@
 import type { JSX } from 'preact';
 import { ALERTS, formatRoute, navigate } from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
-import { needsAttention, type ActiveAlert } from './active-alerts.ts';
-import { alerts } from './alert-state.ts';
-
-const RULE_PREFIX = 'Ringwatch';
+import { SYSTEM_RULE_PREFIX, systemAlerts } from './alert-state.ts';
 
 export function SystemBanner(): JSX.Element | null {
-  const [first, ...others] = alerts.value.filter(isAboutRingwatch);
+  const [first, ...others] = systemAlerts.value;
   if (first === undefined) return null;
-  const to = { ...ALERTS, find: RULE_PREFIX };
+  const to = { ...ALERTS, find: SYSTEM_RULE_PREFIX };
   return (
     <div class={`banner system-banner note-${first.level === 'critical' ? 'error' : 'warn'}`} role="status">
       <span>
@@ -21,10 +18,4 @@ export function SystemBanner(): JSX.Element | null {
       </a>
     </div>
   );
-}
-
-/** A large fleet nearly always has a target that is down. */
-function isAboutRingwatch(alert: ActiveAlert): boolean {
-  const { name } = alert.rule;
-  return needsAttention(alert) && name.startsWith(RULE_PREFIX) && name !== 'RingwatchTargetDown';
 }

@@ -1,7 +1,8 @@
 import type { Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
+import { listFindings } from '@ringwatch/health';
 import { expect, test } from 'vitest';
 import { brokerRows, type BrokerRow } from './broker-rows.ts';
-import { degradationOf, leaderless } from './cluster-health.ts';
+import { leaderless } from './cluster-health.ts';
 
 const member = (id: string, change: Partial<ClusterMember> = {}): ClusterMember => ({
   id,
@@ -104,5 +105,7 @@ test.each<[Partial<ClusterMember>, Partial<ClusterPartition>, string | undefined
   [{ state: 'down' }, {}, '1 of 2 brokers'],
   [{}, { leader: undefined }, '1 of 1 partitions without a leader'],
 ])('a broker with %j and a partition with %j degrade the cluster to: %s', (broker, change, text) => {
-  expect(degradationOf(clusterOf([member('a'), member('b', broker)], [partition(change)]))).toBe(text);
+  const members = [member('a'), member('b', broker)];
+  const cluster = { ...clusterOf(members, [partition(change)]), voters: ['a'] };
+  expect(listFindings({ cluster })[0]?.title).toBe(text);
 });

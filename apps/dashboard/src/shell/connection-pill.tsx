@@ -1,9 +1,8 @@
 import type { JSX } from 'preact';
 import type { Phase } from '@ringwatch/live';
-import { useDegradation } from '../cluster/use-degradation.ts';
 import { live, nowMs, viewing } from '../live/live-state.ts';
 import { CLUSTER, formatRoute, navigate, SYSTEM } from '../route.ts';
-import { useStoreFault } from '../system/use-store-fault.ts';
+import { findings } from '../system/health-state.ts';
 import { followLink } from './host-link.tsx';
 import { useIsPolling } from './use-is-polling.ts';
 
@@ -16,7 +15,7 @@ const WORDS: Readonly<Record<Phase, string>> = {
   error: 'Disconnected',
 };
 
-/** The connection status in the header. While data arrives, it also reports a degraded cluster or store. */
+/** The connection status in the header. While data arrives, it also reports the most urgent outage. */
 export function ConnectionPill(): JSX.Element {
   const { phase, retryAtMs, quietSinceMs } = live.state.value;
   const quiet = quietSinceMs !== undefined;
@@ -26,16 +25,14 @@ export function ConnectionPill(): JSX.Element {
   const word = isPolling ? 'Polling' : WORDS[phase];
   const shown = quiet ? 'reconnecting' : paused && current === 'live' ? 'paused' : current;
   const waitSeconds = retryAtMs === undefined ? undefined : Math.ceil((retryAtMs - nowMs.value) / 1000);
-  const clusterFault = useDegradation();
-  const storeFault = useStoreFault();
-  const degradation = clusterFault ?? storeFault;
-  if (degradation !== undefined && !quiet && (phase === 'live' || phase === 'empty')) {
-    const details = clusterFault === undefined ? SYSTEM : CLUSTER;
+  const outage = findings.value.find(({ isOutage }) => isOutage);
+  if (outage !== undefined && !quiet && (phase === 'live' || phase === 'empty')) {
+    const details = outage.check === 'cluster' ? CLUSTER : SYSTEM;
     return (
       <span class="pill phase-degraded" role="status">
         <span class="dot" aria-hidden="true" />
         <a href={formatRoute(details)} onClick={(event) => followLink(event, () => navigate(details))}>
-          Degraded<span class="wide-only">: {degradation}</span>
+          Degraded<span class="wide-only">: {outage.title}</span>
         </a>
       </span>
     );

@@ -8,6 +8,7 @@ import { ADD, ALERTS, DASHBOARDS, EXPLORE, FLEET, formatRoute, navigate, route, 
 import { ConnectionPill } from './connection-pill.tsx';
 import { followLink } from './host-link.tsx';
 import { HostName } from './host-name.tsx';
+import { lazyPart } from './lazy-view.tsx';
 import { RingMark } from './ring-mark.tsx';
 import { openShortcuts } from './shortcuts-dialog.tsx';
 import { SignOut } from './sign-out.tsx';
@@ -16,6 +17,8 @@ import { ThemeSwitch } from './theme-switch.tsx';
 import { TimeZoneSwitch } from './time-zone-switch.tsx';
 import { TransportSwitch } from './transport-switch.tsx';
 import { ViewLink } from './view-link.tsx';
+
+const WarningLink = lazyPart(async () => (await import('./warning-link.tsx')).WarningLink);
 
 /** The page header: navigation, connection status, and the transport and backends in use. */
 export function Header(): JSX.Element {
@@ -55,6 +58,7 @@ export function Header(): JSX.Element {
         <StatusMenu />
       </nav>
       <Backends />
+      <WarningLink />
       <ConnectionPill />
       <TransportSwitch />
       <TimeZoneSwitch />

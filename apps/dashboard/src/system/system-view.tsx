@@ -13,6 +13,7 @@ import { BackupAges } from '../cluster/backup-ages.tsx';
 import { getCluster } from '../live/rest.ts';
 import { viewer } from '../live/viewer.ts';
 import { secondsOfRange, type SystemRoute, type TimeSpan } from '../route.ts';
+import { HealthFindings } from './health-findings.tsx';
 import { systemSections, systemSelector } from './system-charts.ts';
 import { SYSTEM_JOB } from './system-job.ts';
 
@@ -35,6 +36,7 @@ export function SystemView({ route }: { readonly route: SystemRoute }): JSX.Elem
         {mayRead && <RangeControls range={route.range} />}
       </div>
       <RefusedTime />
+      <HealthFindings />
       {mayRead && <Backups />}
       {mayRead && <SystemCharts route={route} span={span} />}
       {!mayRead && rights.length > 0 && (

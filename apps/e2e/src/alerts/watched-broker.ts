@@ -24,6 +24,17 @@ export interface Row {
   readonly provoke: (system: WatchedBroker) => Promise<(() => unknown) | void>;
 }
 
+export function runCli(
+  broker: string,
+  ...args: readonly string[]
+): Promise<{ readonly code: number; readonly output: string }> {
+  return new Promise((resolve) => {
+    execFile(process.execPath, [appMain('cli'), '--broker', broker, ...args], (error, stdout, stderr) =>
+      resolve({ code: Number(error?.code ?? 0), output: stdout + stderr }),
+    );
+  });
+}
+
 export class WatchedBroker {
   readonly folder = mkdtempSync(join(tmpdir(), 'ringwatch-losses-'));
   broker!: ChildApp;
@@ -92,14 +103,8 @@ export class WatchedBroker {
     this.onClose(() => clearInterval(timer));
   }
 
-  cli(...args: readonly string[]): Promise<{ readonly code: number; readonly output: string }> {
-    return new Promise((resolve) => {
-      execFile(
-        process.execPath,
-        [appMain('cli'), '--broker', this.broker.http, ...args],
-        (error, stdout, stderr) => resolve({ code: Number(error?.code ?? 0), output: stdout + stderr }),
-      );
-    });
+  cli(...args: readonly string[]): ReturnType<typeof runCli> {
+    return runCli(this.broker.http, ...args);
   }
 
   async health(...flags: readonly string[]): Promise<Health> {

@@ -188,12 +188,12 @@ test('Create alert saves a rule, and does not overwrite it', async ({ onTestFini
 });
 
 test('the header reports an unreachable store', async () => {
-  const isStoreQuery = (url: URL): boolean => url.search.includes('ringwatch_storage_cluster_up');
+  const isStoreQuery = (url: URL): boolean => url.search.includes('ringwatch_health_check_failing');
   // The system has no Redis, and only its processes may write self-reports, so a host stands in for a broker.
   await page.route(isStoreQuery, (route) =>
     route.continue({ url: route.request().url().replaceAll('ringwatch-system', 'ringwatch') }),
   );
-  const metrics = { 'ringwatch_storage_cluster_up{storage_cluster="default"}': 0 };
+  const metrics = { 'ringwatch_health_check_failing{check="redis"}': 1 };
   await request(`${system.broker}/api/v1/reports`, 'POST', [
     { hostId: 'cut-off', timestamp: Date.now() / 1_000 - 1, metrics },
   ]);

@@ -1,5 +1,7 @@
 /** The real programs that ringwatch is compared with. */
-import { ensurePrometheusPrograms, type Missing, type Server } from '../../../../tools/services/index.mjs';
+import { ensurePrometheusPrograms } from '../../../../tools/services/index.mjs';
+
+export { required } from '../required-server.ts';
 
 /**
  * In CI a missing program is a failure. Elsewhere the suites are skipped, and their titles give the reason.
@@ -9,10 +11,3 @@ if (programs.reason !== undefined && process.env['CI'] === 'true') throw new Err
 
 export const programsNote = programs.reason === undefined ? programs.versions : `skipped: ${programs.reason}`;
 console.error(`reference programs: ${programsNote}`);
-
-/** @throws with the reason if the server's program is missing. */
-export async function required<S extends Server>(starting: Promise<S | Missing>): Promise<S> {
-  const server = await starting;
-  if (server.reason !== undefined) throw new Error(server.reason);
-  return server;
-}

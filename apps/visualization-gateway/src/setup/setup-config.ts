@@ -1,4 +1,5 @@
 import { parsedField } from '@ringwatch/service';
+import { formerListenFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
 
 const launchSchema = z.object({
@@ -29,4 +30,5 @@ export const setupConfig = z.object({
     parseLaunch,
     'Set by ringwatch start: its files and addresses, for joins and the Add page',
   ),
+  ...formerListenFields(),
 });

@@ -106,7 +106,7 @@ export class SetupController {
     response: schemas.listResponse,
   })
   list(): Promise<EnrolmentListing> {
-    return this.setup.enrolment.list();
+    return this.setup.hosts.list();
   }
 
   @Route({
@@ -141,7 +141,7 @@ export class SetupController {
     params: schemas.idPath,
   })
   revokeHost(@Param() { id }: IdPath): Promise<void> {
-    return this.setup.enrolment.revokeHost(id);
+    return this.setup.hosts.revokeHost(id);
   }
 
   @Route({
@@ -152,7 +152,7 @@ export class SetupController {
     params: schemas.idPath,
   })
   releaseHost(@Param() { id }: IdPath): Promise<void> {
-    return this.setup.enrolment.releaseHost(id);
+    return this.setup.hosts.releaseHost(id);
   }
 }
 

@@ -1,12 +1,19 @@
 import type { IncomingMessage } from 'node:http';
 import { extractToken } from '@ringwatch/access';
 import type { BrokerQueries } from '@ringwatch/broker-client';
-import { checkJoinRole, Enrolment, type HostGrant, type JoinInvitation } from '@ringwatch/enrolment';
+import {
+  checkJoinRole,
+  ClosedEnrolment,
+  Enrolment,
+  type HostGrant,
+  type JoinInvitation,
+} from '@ringwatch/enrolment';
 import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
 import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
 import { systemClock as clock } from '@ringwatch/kernel/system';
 import type { Receivers } from '@ringwatch/receivers';
 import type { Access, Clients } from '@ringwatch/service';
+import { parseFormerListen } from '@ringwatch/service/internal';
 import type { z } from 'zod';
 import { parseLaunch, type Launch } from './setup-config.ts';
 import type { enrolBody, setupResponse } from './setup-schemas.ts';
@@ -20,6 +27,7 @@ const RELOAD = { attempts: 30, delayMs: 100 };
 export class Setup {
   readonly #launch: Launch | undefined;
   readonly #enrolment: Enrolment | undefined;
+  readonly #closed: ClosedEnrolment | undefined;
 
   constructor(
     launch: string | undefined,
@@ -27,7 +35,10 @@ export class Setup {
     private readonly brokers: Pick<BrokerQueries, 'getHost'>,
     private readonly receivers: Pick<Receivers, 'routing' | 'problems'>,
     logger: Logger,
+    formerListen?: string,
   ) {
+    if (formerListen !== undefined)
+      this.#closed = new ClosedEnrolment(parseFormerListen(formerListen).accessFile, clock);
     this.#launch = launch === undefined ? undefined : parseLaunch(launch);
     const join = clients.access && this.#launch?.join;
     this.#enrolment = join && new Enrolment({ ...join, clock, logger });
@@ -47,6 +58,11 @@ export class Setup {
     if (this.#enrolment !== undefined) return this.#enrolment;
     const detail = 'this system accepts no joins; start it with "ringwatch start --listen ADDRESS"';
     throw new Fault('failed_precondition', detail, { reason: 'joins_off' });
+  }
+
+  /** The enrolled hosts, also without `--listen`. @throws {Fault} as {@link enrolment}. */
+  get hosts(): Pick<Enrolment, 'list' | 'revokeHost' | 'releaseHost'> {
+    return this.#closed ?? this.enrolment;
   }
 
   /** Resolves when this gateway accepts the new token. */

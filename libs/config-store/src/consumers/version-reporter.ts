@@ -27,6 +27,8 @@ export interface VersionReporterOptions extends Pick<VersionReport, 'role' | 'na
   readonly addresses: () => Promise<readonly string[]>;
   /** Must have a deadline, and end when the signal aborts. */
   readonly send: (address: string, report: VersionReport, signal: AbortSignal) => Promise<unknown>;
+  /** Receives the outcome of each attempt that had an address. */
+  readonly onResult?: (isReachable: boolean) => void;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Aborts when the process no longer serves requests. */
@@ -54,6 +56,7 @@ export async function reportVersions(options: VersionReporterOptions): Promise<v
       try {
         addresses = await options.addresses();
         detail = await sendToAll(options, addresses, reportOf(options), signal);
+        if (addresses.length > 0) options.onResult?.(detail === undefined);
       } catch (error) {
         detail = toFault(error).detail;
       }

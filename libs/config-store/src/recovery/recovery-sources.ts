@@ -4,6 +4,7 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { CONFIG_EPOCH_MAX } from '@ringwatch/redis-keyspace';
 import { z } from 'zod';
 import type { CarryOver } from '../carry-over/carry-over.ts';
+import type { SourceRecord } from '../carry-over/source-record.ts';
 import type { ConfigCopy } from '../config-copy.ts';
 import type { ConfigReader } from '../config-reader.ts';
 import { decodeEpoch, META_KEY, type ConfigDocument } from '../document.ts';
@@ -38,6 +39,7 @@ export interface RecoverySourcesOptions {
   readonly reader: Pick<ConfigReader, 'documents' | 'get'>;
   /** Undefined if the embedded store is the source of truth. */
   readonly carryOver: CarryOver | undefined;
+  readonly sourceRecord?: SourceRecord;
 }
 
 export class RecoverySources {
@@ -65,8 +67,10 @@ export class RecoverySources {
     return { stored: await this.#readStored(families), embedded };
   }
 
-  /** Ends the warning about unmerged documents. @throws {Fault} as {@link readForMerge}. */
+  /** Ends the warning about the former source of truth. @throws {Fault} as {@link readForMerge}. */
   dismissEmbedded(): Promise<void> {
+    const { sourceRecord } = this.#options;
+    if (sourceRecord?.formerConsul !== undefined) return sourceRecord.dismiss();
     return this.#requireCarryOver().dismiss();
   }
 

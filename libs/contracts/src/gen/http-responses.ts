@@ -708,6 +708,24 @@ export interface BrokerResponses {
     readonly hostRetentionWarning?: string;
     /** Present while another ringwatch system writes the same Redis database */
     readonly keySpaceWarning?: string;
+    /** The stores and servers that this broker uses */
+    readonly backends?: ReadonlyArray<{
+      readonly use: "history" | "configuration" | "copy" | "config-sync";
+      readonly kind: "embedded" | "redis" | "consul" | "s3" | "config-sync";
+      /** The key of a further storage cluster, or of a bucket */
+      readonly name?: string;
+      /** The URL, without credentials */
+      readonly address?: string;
+      /** The host:port of each Redis primary */
+      readonly primaries?: ReadonlyArray<string>;
+      /** Absent before the first contact, and for the broker's store */
+      readonly isUp?: boolean;
+    }>;
+    /** Present while joined machines cannot connect. Starting with `flags` admits them */
+    readonly lockedOut?: {
+      readonly hosts: number;
+      readonly flags: string;
+    };
     /** The values that this broker uses where a configuration document sets none */
     readonly defaults?: {
       readonly nodeExporterAliases: boolean;

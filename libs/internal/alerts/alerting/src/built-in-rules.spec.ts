@@ -65,6 +65,10 @@ const RECEIVER = 'ringwatch_notification_receiver_failing{receiver="webhook"}';
 const digest = (instance: string, kind = 'alerts'): string =>
   `ringwatch_notification_receivers_digest{instance="${instance}",kind="${kind}"}`;
 
+const failingCheck = (id: string): Scenario => ({
+  [`ringwatch_health_check_failing{check="${id}"}`]: step(0, 1),
+});
+
 const failingRule = (cause: string, length = END): Scenario => ({
   [`ringwatch_rule_failing{rule="PodDown",cause="${cause}"}`]: (t) =>
     t >= FAULT && t < FAULT + length ? 1 : undefined,
@@ -249,6 +253,9 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchNotificationsDropped', { ringwatch_notifications_dropped_total: step(0, 1) }],
   ['RingwatchOwnSeriesDropped', { ringwatch_self_reports_dropped_total: counter(0, 1 / 15) }],
   ['RingwatchOwnSeriesDropped', { ringwatch_alert_series_write_failures_total: counter(0, 1 / 15) }],
+  ['RingwatchAgentsLockedOut', failingCheck('locked-out')],
+  ['RingwatchConfigurationLost', failingCheck('consul-lost')],
+  ['RingwatchConsulOmitted', { ...failingCheck('consul-omitted'), ringwatch_config_former_consul: flat(1) }],
 ];
 
 const idle = (histogram: string, bound: number): Scenario =>

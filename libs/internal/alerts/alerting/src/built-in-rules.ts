@@ -19,6 +19,7 @@ import { CLUSTER } from './built-in/cluster.ts';
 import { CONFIGURATION } from './built-in/configuration.ts';
 import { CONNECTION } from './built-in/connection.ts';
 import { MINUTE, SECOND, type Definition } from './built-in/definition.ts';
+import { HEALTH_CHECKS } from './built-in/health-checks.ts';
 import { HISTORY } from './built-in/history.ts';
 import { HOST_RESOURCES, HOSTS } from './built-in/hosts.ts';
 import { PERFORMANCE } from './built-in/performance.ts';
@@ -79,6 +80,7 @@ export const BUILT_IN_RULES: readonly Rule[] = [
   ...groupOf('ringwatch-configuration', CONFIGURATION),
   ...groupOf('ringwatch-processes', PROCESSES),
   ...groupOf('ringwatch-alerting', ALERTING),
+  ...groupOf('ringwatch-health', HEALTH_CHECKS),
 ];
 
 export function builtInRule(key: string): Rule | undefined {

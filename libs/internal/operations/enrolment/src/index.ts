@@ -1,5 +1,6 @@
 export { JOIN_PATHS, type HostGrant } from './join-protocol.ts';
 export { packAgent } from './server/agent-package.ts';
+export { ClosedEnrolment } from './server/closed-enrolment.ts';
 export {
   checkJoinRole,
   Enrolment,

@@ -41,6 +41,7 @@ export {
   CONFIG_SYNC_REMEDY,
   configSyncOf,
   findConfigSync,
+  isThisMachine,
   type ConfigSyncFlags,
 } from './api/find-config-sync.ts';
 export { tryParseJson } from './api/http-request.ts';

@@ -25,6 +25,11 @@ export function publishConnection(
   (connectionsByProcess.get(metrics) ?? register(metrics)).set(target, read);
 }
 
+/** Returns undefined if the process has no connection to `target`. */
+export function readConnection(metrics: Metrics, target: ConnectionTarget): ConnectionState | undefined {
+  return connectionsByProcess.get(metrics)?.get(target)?.();
+}
+
 /** Exports the connection to Consul. Returns the login whose clients update it. */
 export function observeConsul(metrics: Metrics, login: ConsulLogin | undefined): ConsulLogin | undefined {
   if (login === undefined) return undefined;

@@ -30,6 +30,8 @@ export interface ServerInfo {
   readonly usedBytes?: number | undefined;
   /** `maxmemory`. Undefined if there is no limit. */
   readonly limitBytes?: number | undefined;
+  /** @internal The `host:port` of the server's socket, if the caller knows it. */
+  readonly address?: string | undefined;
 }
 
 /** @throws the error of `redis` if the server is unreachable. */

@@ -1,58 +1,17 @@
 /** Derives the problems and warnings that `ringwatch health` prints from the firing built-in alerts. */
 import type { RuleAlerts } from '@ringwatch/cluster/internal';
+import { severityOfAlert } from '@ringwatch/health';
 import { mayBeReportJob } from '@ringwatch/samples/internal';
 import { BUILT_IN_RULES } from '../built-in-rules.ts';
 import { stateOf } from '../rule-state.ts';
 
 const LINES_PER_RULE_MAX = 10;
 
-/** The command reads these conditions from the cluster state, which needs no quorum and has no delay. */
-const IN_CLUSTER_STATE = new Set([
-  'RingwatchBrokerDown',
-  'RingwatchBrokerLinkDown',
-  'RingwatchBrokerSlow',
-  'RingwatchNoLeader',
-  'RingwatchUnderReplicated',
-]);
-
-/**
- * The rules that fail `ringwatch health`. Scripts depend on its exit status, so this list is closed, and
- * every further rule is a warning.
- */
-const PROBLEM_RULES = new Set([
-  'HostOffline',
-  'RingwatchAccessRulesStale',
-  'RingwatchAcknowledgementsSlow',
-  'RingwatchBrokersUnreachable',
-  'RingwatchCertificateExpiring',
-  'RingwatchConfigurationDrift',
-  'RingwatchConfigurationInconsistent',
-  'RingwatchConsulUnreachable',
-  'RingwatchDiskNearlyFull',
-  'RingwatchLogUnflushed',
-  'RingwatchNotificationsFailing',
-  'RingwatchProcessDown',
-  'RingwatchQueriesSlow',
-  'RingwatchRedisEvictionEnabled',
-  'RingwatchRedisMemoryHigh',
-  'RingwatchRedisUnreachable',
-  'RingwatchRepeatedElections',
-  'RingwatchReportRateDoubled',
-  'RingwatchReportRateHalved',
-  'RingwatchReportsRejected',
-  'RingwatchRuleEvaluationsMissed',
-  'RingwatchRuleFailing',
-  'RingwatchRuleTruncated',
-  'RingwatchSamplesRefused',
-  'RingwatchScrapeConfigInvalid',
-  'RingwatchTargetDown',
-]);
-
 /** The alerts by rule key. Alerts about monitored hosts are neither problems nor warnings of ringwatch. */
 type CommittedAlerts = ReadonlyMap<string, Pick<RuleAlerts, 'alerts'>>;
 
 export function listSystemProblems(committed: CommittedAlerts): string[] {
-  return listFiring(committed, (key) => PROBLEM_RULES.has(key));
+  return listFiring(committed, (key) => severityOfAlert(key) === 'problem');
 }
 
 export function listSystemWarnings(committed: CommittedAlerts): string[] {
@@ -60,7 +19,7 @@ export function listSystemWarnings(committed: CommittedAlerts): string[] {
 }
 
 export function isWarningRule(key: string): boolean {
-  return key.startsWith('Ringwatch') && !PROBLEM_RULES.has(key) && !IN_CLUSTER_STATE.has(key);
+  return severityOfAlert(key) === 'warning';
 }
 
 function listFiring(committed: CommittedAlerts, isListed: (key: string) => boolean): string[] {

@@ -64,6 +64,7 @@ export const BUILT_IN_INHIBITIONS: readonly BuiltInInhibition[] = [
     ],
   },
   { source: 'RingwatchConsulUnreachable', targets: STALE_CONFIGURATION },
+  { source: 'RingwatchConfigurationLost', targets: STALE_CONFIGURATION },
   {
     source: 'RingwatchProcessDown',
     where: 'app="config-sync"',

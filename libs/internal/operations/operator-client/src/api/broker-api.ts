@@ -252,8 +252,8 @@ export class BrokerApi {
     return ((await this.#request('GET', 'status')) as Status).settings;
   }
 
-  async status(): Promise<Status> {
-    return (await this.#request('GET', 'status')) as Status;
+  async status(timeoutMs = TIMEOUT_MS): Promise<Status> {
+    return (await this.#request('GET', 'status', timeoutMs)) as Status;
   }
 
   /** The broker's process name and build; undefined if it is unreachable or too old to report them. */
@@ -312,16 +312,12 @@ export class BrokerApi {
     return { status, readiness, metrics };
   }
 
-  /** Returns the details of the broker's degraded and failed readiness checks. */
-  async failedChecks(): Promise<readonly string[]> {
-    const { text: body } = await send(
-      new URL('/readyz', this.#addresses.current),
-      { method: 'GET' },
-      TIMEOUT_MS,
-      this.#credentials,
-    );
-    const { checks = {} } = (tryParseJson(body) ?? {}) as Readiness;
-    return Object.values(checks).flatMap(({ state, detail = state }) => (state === 'ok' ? [] : [detail]));
+  /** The readiness checks of this very server. The request has no token. @throws if it does not respond. */
+  async readiness(timeoutMs = TIMEOUT_MS): Promise<Readiness['checks']> {
+    const url = new URL('/readyz', this.#addresses.current);
+    const { certificates } = this.#credentials;
+    const { text } = await send(url, { method: 'GET' }, timeoutMs, { certificates });
+    return (tryParseJson(text) as Readiness | undefined)?.checks;
   }
 
   /** Reads the access rules and their version from config-sync. Returns undefined if there are none. */

@@ -49,7 +49,7 @@ async function toReachable(address: string, brokerHost: string): Promise<string>
   return isWildcard(parsed.host) || isRemoteLoopback ? formatHostPort(brokerHost, parsed.port) : address;
 }
 
-async function isThisMachine(host: string): Promise<boolean> {
+export async function isThisMachine(host: string): Promise<boolean> {
   if (isLoopback(host)) return true;
   const resolved = await lookup(stripBrackets(host), { all: true }).catch(() => []);
   const own = Object.values(networkInterfaces()).flatMap((entries = []) =>

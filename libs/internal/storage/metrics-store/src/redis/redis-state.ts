@@ -7,6 +7,7 @@
  */
 import { createHash } from 'node:crypto';
 import { Fault, type Clock } from '@ringwatch/kernel';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import {
   checkServerInfo,
   isWrongType,
@@ -124,7 +125,13 @@ export class RedisState {
   async readServers(): Promise<readonly ServerInfo[]> {
     const { primaries } = this.client;
     if (primaries.length === 0) throw new Fault('unavailable', 'Redis is unavailable: not connected');
-    return Promise.all(primaries.map((server) => readServerInfo(server))).catch((error: unknown) => {
+    const reads = primaries.map(async (server): Promise<ServerInfo> => {
+      const info = await readServerInfo(server);
+      // The options of a Sentinel client do not name its primary.
+      const { remoteAddress, remotePort = 0 } = server.stream;
+      return { ...info, address: remoteAddress && formatHostPort(remoteAddress, remotePort) };
+    });
+    return Promise.all(reads).catch((error: unknown) => {
       throw redisFault(this.client.reasonOf(error));
     });
   }

@@ -1,13 +1,19 @@
-import type { Cluster } from '@ringwatch/contracts';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../tools/services/planted-bug.mjs';
-import { clusterAt } from './command-line.suite.ts';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
+import type { ClusterState } from './cluster-problems.ts';
 import { compareViews } from './compare-views.ts';
 
-const CLUSTER = clusterAt(['a:1', 'b:1', 'c:1']) as unknown as Cluster;
+const VOTERS = ['a', 'b', 'c'];
+const CLUSTER: ClusterState = {
+  id: 'ours',
+  members: VOTERS.map((id) => ({ id, state: 'active', silentMs: 0, addresses: { http: `${id}:1` } })),
+  partitions: [{ leader: 'a', replicas: VOTERS, wanted: VOTERS }],
+  voters: VOTERS,
+  movesPaused: false,
+};
 
 /** Returns the id and the view of the broker `self`, to which the brokers `silent` are silent. */
-function responseOf(self: number, silent: number[]): [string, Cluster] {
+function responseOf(self: number, silent: number[]): [string, ClusterState] {
   const members = CLUSTER.members.map((member, at) => ({
     ...member,
     silentMs: silent.includes(at) ? 9_000 : 0,

@@ -1,10 +1,9 @@
 /** Compares the brokers' views of their cluster. A single broker cannot tell a broken link from a crash. */
-import type { Cluster, ClusterMember } from '@ringwatch/contracts';
-import { nameOf, SILENT_MS } from './cluster-view.ts';
+import { nameOf, SILENT_MS, type ClusterState, type MemberState } from './cluster-problems.ts';
 
 export interface ComparedViews {
   /** The view of the best-connected broker. */
-  readonly cluster: Cluster;
+  readonly cluster: ClusterState;
   /** One line for each broken link. */
   readonly brokenLinks: readonly string[];
 }
@@ -14,20 +13,20 @@ export interface ComparedViews {
  * @param responses the views of the brokers that responded at their own addresses, by member id.
  */
 export function compareViews(
-  first: Cluster,
-  responses: readonly (readonly [string, Cluster])[],
+  first: ClusterState,
+  responses: readonly (readonly [string, ClusterState])[],
 ): ComparedViews {
   // Another broker may have taken over the address of a member. A broker is never silent to itself.
   const views = new Map(
     responses.filter(([id, view]) => view.id === first.id && findIn(view, id)?.silentMs === 0),
   );
-  const isCut = (from: ClusterMember, to: ClusterMember): boolean => {
+  const isCut = (from: MemberState, to: MemberState): boolean => {
     const { isLinkBroken = false, silentMs = 0 } = findIn(views.get(from.id), to.id) ?? {};
     const isSlow = [from, to].some(({ slowResource }) => slowResource !== undefined);
     return !isSlow && (isLinkBroken || (silentMs > SILENT_MS && views.has(to.id)));
   };
   const { members } = first;
-  const describe = ({ id, addresses }: ClusterMember): string =>
+  const describe = ({ id, addresses }: MemberState): string =>
     `${nameOf(members, id)} (${addresses['http']})`;
   const links = members.flatMap((from, at) =>
     members.slice(at + 1).flatMap((to) => (isCut(from, to) || isCut(to, from) ? [[from, to]] : [])),
@@ -46,11 +45,11 @@ export function compareViews(
   };
 }
 
-function findIn(view: Cluster | undefined, id: string): ClusterMember | undefined {
+function findIn(view: ClusterState | undefined, id: string): MemberState | undefined {
   return view?.members.find((member) => member.id === id);
 }
 
-function countFaults({ members, partitions }: Cluster): number {
+function countFaults({ members, partitions }: ClusterState): number {
   const silent = members.filter(({ silentMs }) => silentMs > SILENT_MS);
   const leaderless = partitions.filter(({ leader }) => leader === undefined);
   return silent.length + leaderless.length;

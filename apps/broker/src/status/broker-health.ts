@@ -1,0 +1,124 @@
+/** Collects this broker's evidence for the health checks. */
+import type { OpenedPartitions } from '@ringwatch/cluster-node';
+import { publishChecks, withoutCredentials, type Backend } from '@ringwatch/health';
+import { sleep } from '@ringwatch/kernel';
+import type { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
+import { systemClock as clock } from '@ringwatch/kernel/system';
+import { MAIN_CLUSTER } from '@ringwatch/partition';
+import type { ServiceProcess } from '@ringwatch/service';
+import { parseFormerListen, readConnection } from '@ringwatch/service/internal';
+import type { BrokerConfig } from '../config.ts';
+import type { ConfigSyncContact } from '../report-versions.ts';
+import type { StatusAnswer } from '../rest-schemas.ts';
+import { samplePeriodically } from './sample-periodically.ts';
+import type { StorageMetrics } from './storage-metrics.ts';
+
+/** The longest time by which a slow Consul or disk delays the status. */
+const REFRESH_WAIT_MS = 500;
+
+interface HealthSources {
+  readonly opened: Pick<OpenedPartitions, 'store' | 'shared'> & { readonly storageMetrics: StorageMetrics };
+  readonly configSync: ConfigSyncContact;
+  readonly guardedClock: GuardedClock;
+}
+
+export class BrokerHealth {
+  #lockedOut: StatusAnswer['lockedOut'];
+  #lookup: Promise<unknown> | undefined;
+
+  constructor(
+    private readonly service: ServiceProcess<BrokerConfig>,
+    private readonly sources: HealthSources,
+  ) {}
+
+  /** Exports the results of the checks. @param readStatus includes the fields of {@link read}. */
+  publish(readStatus: () => Partial<StatusAnswer>): void {
+    const { config, metrics, readiness, logger, lifecycle } = this.service;
+    const { guardedClock } = this.sources;
+    publishChecks(metrics, clock, () => {
+      const { hold = null } = guardedClock;
+      const time = { timeMs: guardedClock.wall.nowMs(), guardedMs: guardedClock.nowMs(), hold };
+      return { brokers: [{ name: 'broker', ...readiness.report(), status: readStatus(), clock: time }] };
+    });
+    if (config.formerListen !== undefined)
+      void samplePeriodically({ clock, logger, signal: lifecycle.signal }, () => this.#countLockedOut());
+  }
+
+  /** Updates the parts that need I/O. Never rejects. */
+  async refresh(): Promise<void> {
+    const done = new AbortController();
+    const updates = Promise.allSettled([this.#findConfigSync(), this.#countLockedOut()]);
+    await Promise.race([updates, sleep(clock, REFRESH_WAIT_MS, done.signal)]);
+    done.abort();
+  }
+
+  read(): Pick<StatusAnswer, 'backends' | 'lockedOut'> {
+    return { backends: [...this.#listStores(), ...this.#listConfiguration()], lockedOut: this.#lockedOut };
+  }
+
+  /** Concurrent requests share one query. An unreachable Consul is not queried. */
+  async #findConfigSync(): Promise<void> {
+    if (!readConnection(this.service.metrics, 'consul')?.isUp) return;
+    this.#lookup ??= this.sources.configSync.finder.find().finally(() => (this.#lookup = undefined));
+    await this.#lookup;
+  }
+
+  async #countLockedOut(): Promise<void> {
+    const { formerListen } = this.service.config;
+    if (formerListen === undefined) return;
+    const { accessFile, flags } = parseFormerListen(formerListen);
+    const { ClosedEnrolment } = await import('@ringwatch/enrolment');
+    const listing = await new ClosedEnrolment(accessFile, clock).list();
+    const hosts = listing.hosts.filter(({ state }) => state === 'active').length;
+    this.#lockedOut = hosts === 0 ? undefined : { hosts, flags };
+  }
+
+  #listStores(): Backend[] {
+    const { redisUrl = '' } = this.service.config;
+    const { store, storageMetrics, shared } = this.sources.opened;
+    const stores: Backend[] = store.kind === 'embedded' ? [{ use: 'history', kind: 'embedded' }] : [];
+    for (const { cluster, servers } of storageMetrics.probes) {
+      const identity =
+        cluster === MAIN_CLUSTER ? { address: withoutCredentials(redisUrl) } : { name: cluster };
+      const primaries = servers?.flatMap(({ address }) => address ?? []);
+      stores.push({ use: 'history', kind: 'redis', ...identity, primaries, isUp: servers !== undefined });
+    }
+    for (const [name, { problem }] of shared.statuses)
+      stores.push({ use: 'history', kind: 's3', name, isUp: problem === undefined });
+    return stores;
+  }
+
+  #listConfiguration(): Backend[] {
+    const { config, metrics } = this.service;
+    const { consulUrl, redisUrl = '', configRedisUrl = redisUrl } = config;
+    const { finder, isUp } = this.sources.configSync;
+    const address = finder.lastKnown[0]?.url;
+    const backends: Backend[] = [];
+    if (consulUrl !== undefined) {
+      const source = withoutCredentials(consulUrl);
+      // config-sync serves its embedded store on its own port. Its host may have several names.
+      const kind = address !== undefined && portOf(address) === portOf(source) ? 'embedded' : 'consul';
+      backends.push({
+        use: 'configuration',
+        kind,
+        address: source,
+        isUp: readConnection(metrics, 'consul')?.isUp,
+      });
+    }
+    const copy = readConnection(metrics, 'redis_config');
+    if (copy !== undefined)
+      backends.push({
+        use: 'copy',
+        kind: 'redis',
+        address: withoutCredentials(configRedisUrl),
+        isUp: copy.isUp,
+      });
+    if (address !== undefined || isUp !== undefined)
+      backends.push({ use: 'config-sync', kind: 'config-sync', address, isUp });
+    return backends;
+  }
+}
+
+function portOf(url: string): string {
+  return url.slice(url.lastIndexOf(':'));
+}
