@@ -1,30 +1,34 @@
 import process from 'node:process';
-import type {
-  Backup,
-  ConfigurationFlags,
-  Imported,
-  Restored,
-  RestoredIncremental,
-  S3Flags,
-} from '@ringwatch/backup';
-import { EXIT, Failure, plural, type BrokerApi } from '@ringwatch/operator-client';
+import type { Backup, ConfigurationFlags, RestoreResult, RestoreTarget, S3Flags } from '@ringwatch/backup';
+import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { EXIT, Failure, plural } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
 import {
   addIncrementalCommands,
   backUpIncrementally,
+  SERVER_FILES_NOTICE,
   withS3Options,
   type IncrementalFlags,
 } from './incremental-commands.ts';
+import { findDataFolder } from './local-system.ts';
 import { importedText, withFailures, rateOf } from './report-commands.ts';
 
-interface BackupFlags extends IncrementalFlags {
+const DATA_DEFAULT = '.ringwatch';
+
+interface ServerFlags {
+  readonly serverFiles?: boolean;
+  readonly data?: string;
+}
+
+interface BackupFlags extends IncrementalFlags, ServerFlags {
   readonly incremental?: boolean;
   readonly hosts: string;
 }
 
-interface RestoreFlags extends ConfigurationFlags, S3Flags {
+interface RestoreFlags extends ConfigurationFlags, S3Flags, ServerFlags {
   readonly id?: string;
+  readonly only?: 'configuration' | 'dashboards';
   readonly adopt?: boolean;
   readonly force?: boolean;
   readonly rate?: string;
@@ -42,12 +46,16 @@ export function addBackupCommands(store: Command, context: CommandContext): void
     .option('--no-configuration', 'leave the configuration out')
     .option('--incremental', 'add a backup to a folder or to s3://BUCKET/PREFIX, and copy only new blocks')
     .option('--keep <count>', 'with --incremental: prune afterwards, and keep this many of this cluster')
-    .option('--expect-every <duration>', 'with --incremental: alert when backups at this interval stop');
-  withS3Options(backupCommand).action(async (folder: string, flags: BackupFlags) => {
+    .option('--expect-every <duration>', 'with --incremental: alert when backups at this interval stop')
+    .option('--server-files', 'on the server: include its settings, targets, receivers and secrets');
+  withS3Options(backupCommand).action(async (folder: string) => {
+    const flags = backupCommand.optsWithGlobals<BackupFlags>();
     checkBackupFlags(folder, flags);
-    if (flags.incremental === true) return backUpIncrementally(folder, flags, context);
-    const { log, takeBackup } = await import('@ringwatch/backup');
-    const backup = await withFailures(takeBackup(api(), folder, { ...flags, log }));
+    const { log, readServer, takeBackup } = await import('@ringwatch/backup');
+    const data = findDataFolder(flags.data) ?? DATA_DEFAULT;
+    const server = flags.serverFiles === true ? await withFailures(readServer(api(), data)) : undefined;
+    if (flags.incremental === true) return backUpIncrementally(folder, { ...flags, server }, context);
+    const backup = await withFailures(takeBackup(api(), folder, { ...flags, server, log }));
     print(backup, backupText(backup));
     if (backup.lacks.length > 0) process.exitCode = EXIT.failed;
   });
@@ -61,10 +69,21 @@ export function addBackupCommands(store: Command, context: CommandContext): void
     .option('--same-redis', 'also restore storage clusters into a system that uses Redis')
     .option('--adopt', "take over the history in the original's buckets; it must have stopped for good")
     .option('--force', 'with --adopt: adopt although the original still runs; it loses history')
-    .option('--id <id>', 'the incremental backup to restore; default: the newest');
-  withS3Options(restoreCommand).action(async (folder: string, flags: RestoreFlags) => {
-    const restored = await withFailures(restore(api(), folder, flags));
-    print(restored, restoredText(restored));
+    .option('--id <id>', 'the incremental backup to restore; default: the newest')
+    .addOption(
+      new Option('--only <part>', 'restore no history: only the configuration, or only the dashboards')
+        .choices(['configuration', 'dashboards'])
+        .conflicts(['configuration', 'adopt', 'serverFiles']),
+    )
+    .option(
+      '--server-files',
+      'replace a lost server: restore it, with its secrets, into the fresh folder of --data',
+    );
+  withS3Options(restoreCommand).action(async (folder: string) => {
+    const flags = restoreCommand.optsWithGlobals<RestoreFlags>();
+    const restored = await withFailures(restore(folder, flags, context));
+    const history = flags.only === undefined ? restoredHistoryText(restored) : '';
+    print(restored, history + restoredText(restored));
     if (restored.refused > 0 || restored.lacks.length > 0) process.exitCode = EXIT.failed;
   });
 
@@ -81,17 +100,15 @@ function checkBackupFlags(
     throw new Failure('--keep, --expect-every and a destination in S3 need --incremental', EXIT.usage);
 }
 
-async function restore(broker: BrokerApi, folder: string, flags: RestoreFlags): Promise<Restored> {
+async function restore(folder: string, flags: RestoreFlags, { api }: CommandContext): Promise<RestoreResult> {
   const rate = rateOf(flags.rate);
-  const library = await import('@ringwatch/backup');
-  const send = (pages: AsyncIterable<readonly unknown[]>): Promise<Imported> =>
-    library.send(broker, pages, rate);
-  const options = { ...flags, log: library.log, send };
-  if (flags.id === undefined && !library.isIncremental(folder))
-    return library.restoreBackup(broker, folder, options);
-  return library.withRepository(folder, flags, (repository) =>
-    library.restoreIncremental(broker, repository, options),
-  );
+  const { log, restoreFrom } = await import('@ringwatch/backup');
+  const launcher = [process.execPath, ...process.execArgv, process.argv[1] as string, 'start'];
+  const target: RestoreTarget =
+    flags.serverFiles === true
+      ? { kind: 'folder', data: flags.data ?? DATA_DEFAULT, launcher }
+      : { kind: 'system', broker: api() };
+  return restoreFrom(folder, target, { ...flags, rate, log });
 }
 
 function configSyncOption(): Option {
@@ -102,22 +119,23 @@ function configSyncOption(): Option {
 }
 
 function backupText({ reports, samples, files, parts, lacks }: Backup): string {
-  const count = (part: 'hosts' | 'configuration' | 'silences'): number =>
+  const count = (part: 'hosts' | 'configuration' | 'silences' | 'retirements'): number =>
     (parts?.[part] ?? []).reduce((sum, { lines }) => sum + lines, 0);
   const stored = `${plural(reports, 'report')} in ${plural(files.length, 'file')}`;
   const hosts = plural(count('hosts'), 'host');
   const documents = plural(count('configuration'), 'configuration document');
   const silences = count('silences') === 0 ? '' : `, ${plural(count('silences'), 'silence')}`;
+  const retirements = count('retirements') === 0 ? '' : `, ${plural(count('retirements'), 'retirement')}`;
+  const server = parts?.server === undefined ? '' : `${SERVER_FILES_NOTICE}\n`;
   const verdict = lacks.length === 0 ? '' : 'the backup is incomplete: see "lacks" in backup.json\n';
   const series = samples === undefined ? '' : `, ${plural(samples, 'sample')}`;
   const hasRollups = [parts?.rollups, parts?.sampleRollups].some((part = []) => part.length > 0);
   const rollups = hasRollups ? ', hourly rollups' : '';
-  return `${stored}${series}${rollups}, ${hosts}, ${documents}${silences}\n${verdict}`;
+  return `${stored}${series}${rollups}, ${hosts}, ${documents}${silences}${retirements}\n${server}${verdict}`;
 }
 
-function restoredText(restored: Restored & Partial<RestoredIncremental>): string {
-  const { expired, expiredSamples = 0, rollupHosts = 0, silences = 0, configuration, lacks } = restored;
-  const { refilled = 0, warnings = [] } = restored;
+function restoredHistoryText(restored: RestoreResult): string {
+  const { expired, expiredSamples = 0, rollupHosts = 0, refilled = 0 } = restored;
   const fate = rollupHosts > 0 ? 'kept only as hourly rollups' : 'skipped';
   const outcomes = Object.entries(restored.blocks ?? {}).filter(([, count]) => count > 0);
   const blocks = outcomes.map(([outcome, count]) => `${plural(count, 'block')} ${outcome}`);
@@ -129,11 +147,24 @@ function restoredText(restored: Restored & Partial<RestoredIncremental>): string
     ...(rollupHosts > 0
       ? [`hourly rollups of the imported series of ${plural(rollupHosts, 'host')} restored`]
       : []),
+  ];
+  return importedText(restored) + lines.map((line) => `${line}\n`).join('');
+}
+
+function restoredText(restored: RestoreResult): string {
+  const { silences = 0, retirements = 0, configuration, warnings = [], lacks, server } = restored;
+  const lines = [
     `${plural(configuration.restored.length, 'configuration document')} restored`,
     ...(silences > 0 ? [`${plural(silences, 'silence')} restored`] : []),
+    ...(retirements > 0 ? [`${plural(retirements, 'retirement')} restored`] : []),
     ...configuration.kept.map((id) => `${id} exists with another value, which was kept`),
     ...warnings.map((warning) => `warning: ${warning}`),
     ...lacks,
   ];
-  return `${importedText(restored)}${lines.join('\n')}\n`;
+  if (server !== undefined)
+    lines.push(
+      `${plural(server.files, 'file')} with the server's settings, targets, receivers and secrets restored`,
+      `the server is stopped; start it with: ringwatch start --data ${quoteShell(server.data)}`,
+    );
+  return `${lines.join('\n')}\n`;
 }

@@ -1,6 +1,6 @@
 /** The commands and options of incremental backups. */
 import process from 'node:process';
-import type { BackupSummary, ConfigurationFlags, Pruned, S3Flags } from '@ringwatch/backup';
+import type { BackupSummary, ConfigurationFlags, Pruned, S3Flags, ServerCopy } from '@ringwatch/backup';
 import { parseDuration } from '@ringwatch/kernel/internal/duration';
 import {
   asLines,
@@ -29,6 +29,9 @@ interface PruneFlags extends S3Flags {
   readonly dryRun?: boolean;
 }
 
+export const SERVER_FILES_NOTICE =
+  "the backup has the server's settings, targets, receivers and secrets, unencrypted: keep it private";
+
 export function withS3Options(command: Command): Command {
   const endpoint = new Option('--s3-endpoint <url>', 'the server of a destination s3://BUCKET/PREFIX');
   const region = new Option('--s3-region <name>', 'the region of the S3 bucket');
@@ -52,7 +55,7 @@ export function withS3Options(command: Command): Command {
 
 export async function backUpIncrementally(
   destination: string,
-  flags: IncrementalFlags,
+  flags: IncrementalFlags & { readonly server: ServerCopy | undefined },
   { api, print }: CommandContext,
 ): Promise<void> {
   const everyMs = flags.expectEvery === undefined ? undefined : parseInterval(flags.expectEvery);
@@ -168,10 +171,12 @@ function summaryText(backup: BackupSummary): string {
     plural(backup.samples, 'unsealed sample'),
     plural(backup.documents, 'configuration document'),
     plural(backup.silences, 'silence'),
+    ...(backup.retirements > 0 ? [plural(backup.retirements, 'retirement')] : []),
   ];
   return asLines([
     `backup ${backup.id}: copied ${formatBytes(backup.copiedBytes)} of ${formatBytes(backup.bytes)}`,
     contents.join(', '),
+    ...(backup.serverFiles > 0 ? [SERVER_FILES_NOTICE] : []),
     ...(backup.lacks.length > 0
       ? [`the backup is incomplete: it has ${plural(backup.lacks.length, 'gap')}`]
       : []),

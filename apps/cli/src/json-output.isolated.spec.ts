@@ -35,10 +35,9 @@ vi.mock('@ringwatch/backup', async (original) => ({
   deleteBackups: async () => ({ removed: [], freedBytes: 0, otherClusters: {} }),
   resolveCluster: async () => '',
   takeBackup: totals,
-  restoreBackup: totals,
+  restoreFrom: totals,
   exportReports: totals,
   importFile: totals,
-  send: totals,
   log: totals,
 }));
 vi.mock('./import/import-prometheus.ts', () => ({ importPrometheus: totals }));

@@ -194,8 +194,16 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       'Take a daily backup, and keep a week',
       'ringwatch store backup /mnt/backups --incremental --keep 7 --expect-every 1d',
     ],
+    [
+      'Back up a whole server, with its secrets',
+      'ringwatch store backup /mnt/backups --incremental --server-files',
+    ],
   ],
-  'store restore': [['Restore the newest backup of a folder', 'ringwatch store restore /mnt/backups']],
+  'store restore': [
+    ['Restore the newest backup of a folder', 'ringwatch store restore /mnt/backups'],
+    ['Replace a lost server', 'ringwatch store restore /mnt/backups --server-files'],
+    ['Restore deleted dashboards', 'ringwatch store restore /mnt/backups --only dashboards'],
+  ],
   'store export': [
     ['Export the load of the last day', 'ringwatch store export load.csv --start now-1d --metrics load1'],
   ],

@@ -30,12 +30,14 @@ export interface Backup {
     readonly sampleRollups?: readonly PartFile[];
     readonly metadata?: readonly PartFile[];
     readonly silences?: readonly PartFile[];
+    readonly retirements?: readonly PartFile[];
+    readonly server?: readonly PartFile[];
   };
 }
 
 /**
  * An older reader would skip a newer part silently, so a backup has the version of its newest part.
- * Silences do not count, so that release 0.2.0 still restores the rest.
+ * Silences, retirements and the server's files do not count, so that older releases still restore the rest.
  */
 export const BACKUP_VERSIONS = { withoutSamples: 2, withSamples: 3, withSampleRollups: 4 };
 const VERSION_MAX = BACKUP_VERSIONS.withSampleRollups;

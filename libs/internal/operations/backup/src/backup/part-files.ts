@@ -126,3 +126,9 @@ export async function* readPart<Line>(
     }
   }
 }
+
+export async function readWholePart<Line>(store: PartStore, files?: readonly BackupFile[]): Promise<Line[]> {
+  const lines: Line[] = [];
+  for await (const page of readPart<Line>(store, files)) lines.push(...page);
+  return lines;
+}

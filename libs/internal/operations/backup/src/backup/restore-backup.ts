@@ -1,7 +1,7 @@
 /**
  * `ringwatch store restore`. Silences go first, so that no restored rule notifies of a silenced alert. The
  * configuration follows, since it sets retention and routes; then rollups, blocks, reports, samples, their
- * rollups and metadata. Every step is idempotent, so an interrupted restore can be repeated.
+ * rollups, metadata and retirements. Every step is idempotent, so an interrupted restore can be repeated.
  */
 import type { PlainReport } from '@ringwatch/metrics';
 import {
@@ -17,7 +17,7 @@ import {
 } from '@ringwatch/operator-client';
 import type { SampleLine } from '@ringwatch/samples';
 import type { Imported } from '../transfer/store-import.ts';
-import { openBackup, partsIn, type Backup } from './backup-folder.ts';
+import type { Backup } from './backup-folder.ts';
 import {
   restoreConfiguration,
   type ConfigDocument,
@@ -26,7 +26,7 @@ import {
 } from './configuration-copy.ts';
 import { warnOfEarlierDeletion } from './earlier-deletions.ts';
 import { restoreMetadata } from './metadata-copy.ts';
-import { readPart, type PartStore } from './part-files.ts';
+import { readPart, readWholePart, type PartStore } from './part-files.ts';
 import { openRefillTarget } from './refill-target.ts';
 import { ReportRefill } from './report-refill.ts';
 import { admitFutureRows } from './future-rows.ts';
@@ -34,13 +34,16 @@ import { ReportReplay } from './report-replay.ts';
 import { RollupAnchors } from './rollup-anchors.ts';
 import { SampleReplay } from './sample-replay.ts';
 import { RestoreSession } from './restore-session.ts';
+import { withRetirements } from './retirement-restore.ts';
 import { restoreSilences } from './silence-copy.ts';
 
 export type Pages = AsyncIterable<readonly (PlainReport | SampleLine)[]>;
 
 export interface RestoreOptions extends ConfigurationFlags {
+  /** Restores only the configuration with its silences, or only the dashboards. */
+  readonly only?: 'configuration' | 'dashboards' | undefined;
   /** Restores storage clusters even though the brokers use Redis. */
-  readonly sameRedis?: boolean;
+  readonly sameRedis?: boolean | undefined;
   /** Also takes over the history that the original has left in its shared buckets. */
   readonly adopt?: boolean;
   /** Adopts although the original still runs. */
@@ -61,6 +64,8 @@ export interface Restored extends Imported {
   readonly configuration: RestoredConfiguration;
   /** The silences that have not ended. Absent if the backup does not record silences. */
   readonly silences?: number;
+  /** The hosts that are retired as in the backup. Absent if the backup has no retirement. */
+  readonly retirements?: number;
   /** One sentence for each part of the backup that was not restored. */
   readonly lacks: readonly string[];
   /** The deleted values that were added to existing reports. Absent if there is none. */
@@ -79,22 +84,16 @@ export interface RestoreSource {
   readonly listOthers?: Parameters<typeof warnOfEarlierDeletion>[2];
 }
 
+const NOTHING_IMPORTED: Imported = { accepted: 0, duplicates: 0, late: 0, refused: 0, reasons: [] };
 const NO_CONFIGURATION: RestoredConfiguration = { restored: [], kept: [] };
 
-/** @throws {Failure} if the backup is corrupt, or if its configuration has nowhere to go. */
-export async function restoreBackup(
-  broker: BrokerApi,
-  folder: string,
-  options: RestoreOptions,
-): Promise<Restored> {
-  return restoreParts(broker, { backup: await openBackup(folder), store: partsIn(folder) }, options);
-}
-
+/** @throws {Failure} if the backup's configuration has nowhere to go. */
 export async function restoreParts(
   broker: BrokerApi,
   source: RestoreSource,
   options: RestoreOptions,
 ): Promise<Restored> {
+  if (options.only !== undefined) return restoreOnlyDocuments(broker, source, options);
   const { backup, store } = source;
   if (backup.parts === undefined)
     options.log('this backup has version 1: it has no configuration and no rollups older than its reports');
@@ -111,7 +110,7 @@ export async function restoreParts(
   const restoring =
     system instanceof Failure
       ? restoreWithinLimits(store, backup, system, refilling)
-      : restoreAll(broker, system, source, refilling);
+      : withRetirements(broker, source, () => restoreAll(broker, system, source, refilling));
   const restored = await restoring.finally(target.close);
   const warnings = [
     ...refill.warnings,
@@ -133,9 +132,9 @@ async function restoreAll(
   options: RestoreOptions & { readonly refill: ReportRefill },
 ): Promise<Restored> {
   const { backup, store } = source;
-  const silences = await restoreSilences(broker, await readAll(store, backup.parts?.silences));
+  const silences = await restoreSilences(broker, await readWholePart(store, backup.parts?.silences));
   const documents = options.configuration
-    ? await readAll<ConfigDocument>(store, backup.parts?.configuration)
+    ? await readWholePart<ConfigDocument>(store, backup.parts?.configuration)
     : [];
   const configuration = await restoreDocuments(broker, system, documents, options);
   const session = await RestoreSession.open(broker, system);
@@ -146,7 +145,7 @@ async function restoreAll(
     for await (const page of readPart<HostRollups>(store, backup.parts?.rollups))
       for (const rollups of page) await session.mergeRollups(rollups);
 
-    const hosts = await readAll<PlainReport>(store, backup.parts?.hosts);
+    const hosts = await readWholePart<PlainReport>(store, backup.parts?.hosts);
     // Version 1 does not record the retention, so any of its expired reports may have been wanted.
     const ages = { keptMs, originalKeptMs: retentionOf(backup.retention ?? []), nowMs: () => Date.now() };
     const replay = new ReportReplay({
@@ -170,7 +169,7 @@ async function restoreAll(
     const rollupFiles = backup.parts?.sampleRollups;
     const rollupHosts = await restoreSampleRollups(readPart(store, rollupFiles), session, anchors, options);
     if (sealed !== undefined || adopt) await session.adoptBlocks();
-    await restoreMetadata(broker, await readAll(store, backup.parts?.metadata));
+    await restoreMetadata(broker, await readWholePart(store, backup.parts?.metadata));
     const { expired, cutShort } = replay;
     const note = retentionNote(cutShort, 'report');
     if (cutShort > 0 && backup.retention === undefined) options.log(note);
@@ -219,6 +218,32 @@ async function* concat(...all: readonly (Pages | undefined)[]): Pages {
   for (const pages of all) yield* pages ?? [];
 }
 
+/** The rules need their silences. @throws {Failure} if the backup has none of the wanted documents. */
+async function restoreOnlyDocuments(
+  broker: BrokerApi,
+  { backup, store }: RestoreSource,
+  options: RestoreOptions,
+): Promise<Restored> {
+  const isAll = options.only === 'configuration';
+  const stored = await readWholePart<ConfigDocument>(store, backup.parts?.configuration);
+  const documents = stored.filter(({ family }) => isAll || family === options.only);
+  if (documents.length === 0)
+    throw new Failure(
+      `cannot restore the ${options.only}: the backup has no such document; use another backup`,
+    );
+  for (const gap of backup.lacks) options.log(gap);
+  const system = await new BackupRoutes(broker).describe();
+  const silenceFiles = isAll ? backup.parts?.silences : undefined;
+  const silences = await restoreSilences(broker, await readWholePart(store, silenceFiles));
+  return {
+    ...NOTHING_IMPORTED,
+    expired: 0,
+    ...(silenceFiles && { silences: silences.count }),
+    configuration: await restoreDocuments(broker, system, documents, options),
+    lacks: silences.gaps,
+  };
+}
+
 async function restoreDocuments(
   broker: BrokerApi,
   system: SystemDescription,
@@ -248,10 +273,4 @@ async function restoreWithinLimits(
     configuration: NO_CONFIGURATION,
     lacks: parts === undefined ? [] : [gap],
   };
-}
-
-async function readAll<Line>(store: PartStore, files: Parameters<typeof readPart>[1]): Promise<Line[]> {
-  const lines: Line[] = [];
-  for await (const page of readPart<Line>(store, files)) lines.push(...page);
-  return lines;
 }

@@ -15,6 +15,8 @@ import {
   type HostRollups,
   type SystemDescription,
 } from '@ringwatch/operator-client';
+import type { ServerCopy } from '../server/read-server.ts';
+import { encodeServer, SERVER_CONTENTS } from '../server/server-part.ts';
 import type { GapList } from '../transfer/gap-list.ts';
 import { findHeldHistory } from '../transfer/held-history.ts';
 import type { ExportSelection } from '../transfer/host-export.ts';
@@ -24,11 +26,14 @@ import { BACKUP_VERSIONS, createBackupFolder, partsIn, writeIndex, type Backup }
 import { readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
 import { readMetadata } from './metadata-copy.ts';
 import { writePart, type PartFile, type PartStore } from './part-files.ts';
+import { readRetirements } from './retirement-copy.ts';
 import { RollupReader } from './rollup-reader.ts';
 
 export interface BackupOptions extends ConfigurationFlags {
   /** Glob of host ids. */
   readonly hosts: string;
+  /** Set by `--server-files`. */
+  readonly server?: ServerCopy | undefined;
   /** Receives progress and gaps. */
   readonly log: (line: string) => void;
 }
@@ -39,7 +44,7 @@ const DEADLINE_MS = 60_000;
 export const END_OF_TIME = 1e11;
 /** Gaps in the rollups that are listed one by one. */
 const ROLLUP_GAPS_MAX = 20;
-/** The configuration has token hashes and server addresses. */
+/** The configuration has token hashes and server addresses, and the server's files have its secrets. */
 const OWNER_ONLY = { mode: 0o600 };
 
 /** The history that the blocks of an incremental backup lack. Times are Unix seconds. */
@@ -80,6 +85,8 @@ export async function writeParts(
     await source.checkClock(system);
     const configuration = await writePart(store, 'configuration', source.configuration(system), OWNER_ONLY);
     const silences = await writePart(store, 'silences', source.silences(system));
+    const server = await writePart(store, 'server', source.server(), OWNER_ONLY);
+    const retirements = await writePart(store, 'retirements', source.retirements());
     const hostFiles = await writePart(store, 'hosts', source.hosts());
     const stored = new StoredReports(queries, select('reported'), log);
     const reportFiles = await writePart(store, 'reports', linesOf(stored.pages()));
@@ -122,6 +129,8 @@ export async function writeParts(
         ...(hasSamples && { samples, metadata }),
         ...(hasSampleRollups && { sampleRollups }),
         ...(system?.servesBlocks === true && { silences }),
+        ...(retirements.length > 0 && { retirements }),
+        ...(server.length > 0 && { server }),
       },
     };
   } finally {
@@ -185,6 +194,20 @@ class BackupSource {
     } catch (error) {
       this.#addFailure('the silences', error);
     }
+  }
+
+  async *server(): AsyncGenerator<string[]> {
+    const { server, log } = this.#options;
+    if (server === undefined)
+      return log(`the backup omits the server's ${SERVER_CONTENTS}; on the server, add --server-files`);
+    for (const warning of server.warnings) log(`warning: ${warning}`);
+    for (const gap of server.gaps) this.#addGap(gap);
+    yield encodeServer(server);
+  }
+
+  retirements(): AsyncGenerator<string[]> {
+    const isWanted = compileGlob(this.#options.hosts);
+    return readRetirements(this.#queries, isWanted, (cause) => this.#addGap(`some hosts: ${cause}`));
   }
 
   /** The latest report of each host, with the host's current labels and interval. */

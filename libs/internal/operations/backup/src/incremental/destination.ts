@@ -1,6 +1,6 @@
 /** Opens the folder or the S3 URL of incremental backups. */
 import { existsSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
+import { chmod, mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { openBucket, type BucketAddress, type S3Address } from '@ringwatch/history-blocks';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -47,12 +47,19 @@ export async function withRepository<T>(
   }
 }
 
-/** Only the owner may read the parts in a folder, because the configuration has token hashes. */
-export async function protectParts({ name }: Repository): Promise<void> {
+/**
+ * Only the owner may read the parts in a folder, because the configuration has token hashes.
+ * @param hasSecrets also revokes the access that an operator has granted to others.
+ */
+export async function protectParts({ name }: Repository, hasSecrets: boolean): Promise<void> {
   if (URL_SCHEME.test(name)) return;
-  await mkdir(join(name, 'parts'), { recursive: true, mode: 0o700 }).catch(({ message }: Error) => {
-    throw new Failure(`cannot back up to ${name}: ${message}`);
-  });
+  const parts = join(name, 'parts');
+  try {
+    await mkdir(parts, { recursive: true, mode: 0o700 });
+    if (hasSecrets) await chmod(parts, 0o700);
+  } catch (error) {
+    throw new Failure(`cannot back up to ${name}: ${(error as Error).message}`);
+  }
 }
 
 function toAddress(name: string, flags: S3Flags): BucketAddress {

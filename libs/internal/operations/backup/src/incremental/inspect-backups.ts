@@ -20,6 +20,9 @@ export interface BackupSummary {
   readonly samples: number;
   readonly documents: number;
   readonly silences: number;
+  readonly retirements: number;
+  /** The files that `--server-files` has added. */
+  readonly serverFiles: number;
   /** One sentence for each gap. */
   readonly lacks: readonly string[];
 }
@@ -33,7 +36,7 @@ export interface Verification {
 export function summarise(id: string, { clusterId, blocks, copiedBytes, index }: Manifest): BackupSummary {
   const { time, reports, samples = 0, parts, lacks } = index;
   const partBytes = filesOf(index).reduce((sum, { bytes }) => sum + bytes, 0);
-  const count = (part: 'configuration' | 'silences'): number =>
+  const count = (part: 'configuration' | 'silences' | 'retirements' | 'server'): number =>
     (parts?.[part] ?? []).reduce((sum, { lines }) => sum + lines, 0);
   return {
     id,
@@ -46,6 +49,9 @@ export function summarise(id: string, { clusterId, blocks, copiedBytes, index }:
     samples,
     documents: count('configuration'),
     silences: count('silences'),
+    retirements: count('retirements'),
+    // The first line has the layout.
+    serverFiles: Math.max(0, count('server') - 1),
     lacks,
   };
 }

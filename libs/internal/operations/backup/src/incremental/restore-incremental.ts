@@ -26,7 +26,7 @@ import { locateReplicas } from '../transfer/replica-client.ts';
 import { BlockRestorer, type BlockCounts, type BlockRestorerOptions } from './block-restorer.ts';
 import { BlockTarget } from './block-target.ts';
 import { listBackups } from './inspect-backups.ts';
-import type { BackupBlock } from './manifest.ts';
+import type { BackupBlock, Manifest } from './manifest.ts';
 import type { Repository, StoredBackup } from './repository.ts';
 
 export interface RestoredIncremental extends Restored {
@@ -34,18 +34,28 @@ export interface RestoredIncremental extends Restored {
   readonly blocks: BlockCounts;
 }
 
-/** @param options without `id`, the newest backup is restored. */
-export async function restoreIncremental(
-  broker: BrokerApi,
-  repository: Repository,
-  options: RestoreOptions & { readonly id?: string },
-): Promise<RestoredIncremental> {
-  const { log } = options;
-  const id = options.id ?? (await chooseBackup(repository));
+/** A backup whose parts are verified. */
+export interface OpenedIncremental extends RestoreSource, Pick<Manifest, 'blocks' | 'clusterId'> {
+  readonly repository: Repository;
+  readonly id: string;
+}
+
+/** Opens the backup `wanted`, or else the newest. @throws {Failure} if its manifest or a part is corrupt. */
+export async function openIncremental(repository: Repository, wanted?: string): Promise<OpenedIncremental> {
+  const id = wanted ?? (await chooseBackup(repository));
   const [stored] = await repository.findBackups(id);
   const { index, blocks, clusterId } = await repository.readManifest(stored as StoredBackup);
   const store = repository.partsOf(id);
   for (const file of filesOf(index)) await verifyFile(store, file);
+  return { repository, id, backup: index, store, blocks, clusterId };
+}
+
+export async function restoreIncremental(
+  broker: BrokerApi,
+  { repository, id, backup, store, blocks, clusterId }: OpenedIncremental,
+  options: RestoreOptions,
+): Promise<RestoredIncremental> {
+  const { log } = options;
   const { servesBlocks = false, isShared } = await new BackupRoutes(broker).describe();
   if (!servesBlocks) throw new Failure('these brokers cannot restore an incremental backup; upgrade them');
   const target = new BlockTarget(broker, await locateReplicas(broker), isShared);
@@ -53,7 +63,7 @@ export async function restoreIncremental(
   const folder = await createScratchFolder();
   const scratch = new FolderBucket(folder);
   const source: RestoreSource = {
-    backup: index,
+    backup,
     store,
     listOthers: async () =>
       (await listBackups(repository)).backups.filter((other) => other.clusterId === clusterId),

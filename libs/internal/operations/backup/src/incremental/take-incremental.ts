@@ -34,7 +34,7 @@ export async function takeIncremental(
     });
   };
   await record(false);
-  await protectParts(repository);
+  await protectParts(repository, options.server !== undefined);
   const summary = await writeBackup(repository, await connectCluster(broker, options), log);
   if (summary.lacks.length === 0) await record(true);
   if (repository.bucket.keepsVersions) log(`warning: ${VERSIONING_WARNING}`);

@@ -1,0 +1,145 @@
+/** Reads the files of a server that `ringwatch start` runs. No route serves them. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { toFault } from '@ringwatch/kernel';
+import { EXIT, Failure, tryParseJson, type BrokerApi } from '@ringwatch/operator-client';
+import { expandFiles } from '@ringwatch/scrape/internal/prometheus';
+import { findReferences } from './file-references.ts';
+import {
+  SERVER_BYTES_MAX,
+  SERVER_FILES_MAX,
+  type Server,
+  type ServerFile,
+  type ServerLayout,
+  type Syntax,
+} from './server-part.ts';
+
+export interface ServerCopy extends Server {
+  /** One phrase for each file that exists and was not read. */
+  readonly gaps: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+const SETTINGS = 'start.yml';
+/** A data folder's other files belong to its processes and its stores, which a restore replaces. */
+const OWN_FILES: readonly (readonly [string, Syntax?])[] = [
+  [SETTINGS, 'settings'],
+  ['receivers.yml', 'configuration'],
+  ['targets.yml'],
+  ['listen.json'],
+];
+const BROKER_FOLDER = /^broker(-\d)?$/;
+
+/** @throws {Failure} unless `folder` is the data folder of the system of `broker`. */
+export async function readServer(broker: BrokerApi, folder: string): Promise<ServerCopy> {
+  const data = resolve(folder);
+  const { members } = await broker.cluster();
+  const { brokerId } = readJson<{ brokerId: string }>(join(data, 'broker', 'cluster.json'));
+  if (!members.some(({ id }) => id === brokerId)) {
+    const cause = brokerId === undefined ? 'is not a readable data folder' : 'belongs to another system';
+    const remedy =
+      'run the command on the server, as the user of ringwatch start, and name its folder with --data';
+    throw new Failure(`cannot back up the server's files: ${data} ${cause}; ${remedy}`, EXIT.usage);
+  }
+  return readDataFolder(data, broker.endpoint.url.startsWith('https:'));
+}
+
+/** @param isListening whether the system runs with `--listen`. */
+export async function readDataFolder(data: string, isListening: boolean): Promise<ServerCopy> {
+  const collector = new FileCollector();
+  await collector.addFolder(join(data, 'secrets'));
+  for (const [name, syntax] of OWN_FILES) await collector.add(join(data, name), syntax);
+  const settings = collector.files.get(join(data, SETTINGS))?.content.toString();
+  const lacksListen = isListening && !/^["']?listen["']? *:/m.test(settings ?? '');
+  const unsaved =
+    `${data} has no ${SETTINGS}, so the backup lacks flags such as --redis and --receivers; ` +
+    'if the server uses any, start it once with --save';
+  return {
+    layout: readLayout(data, lacksListen),
+    files: [...collector.files.values()],
+    gaps: collector.gaps,
+    warnings: settings === undefined ? [unsaved] : [],
+  };
+}
+
+function readLayout(data: string, includesListen: boolean): ServerLayout {
+  const { address, publicHost } = readJson<{ address: string; publicHost: string }>(
+    join(data, 'listen.json'),
+  );
+  const hasListen = includesListen && address !== undefined && publicHost !== undefined;
+  return {
+    data,
+    brokers: readdirSync(data).filter((name) => BROKER_FOLDER.test(name)).length,
+    isSingle: existsSync(join(data, 'single')),
+    services: readJson<{ mode: string }>(join(data, 'services', 'state.json')).mode,
+    listen: hasListen ? { address, publicHost } : undefined,
+  };
+}
+
+/** Returns no fields for a missing or unreadable file. */
+function readJson<Fields>(path: string): Partial<Fields> {
+  try {
+    return tryParseJson(readFileSync(path, 'utf8')) ?? {};
+  } catch {
+    return {};
+  }
+}
+
+class FileCollector {
+  readonly files = new Map<string, ServerFile>();
+  readonly gaps: string[] = [];
+  #bytes = 0;
+
+  async addFolder(folder: string): Promise<void> {
+    await this.#attempt(folder, async () => {
+      const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).toSorted();
+      for (const name of names) if (!name.endsWith('.lock')) await this.add(join(folder, name));
+    });
+  }
+
+  /** Adds a file, and the files that it names. */
+  async add(path: string, syntax?: Syntax): Promise<void> {
+    const known = this.files.get(path);
+    if (known !== undefined && (known.syntax !== undefined || syntax === undefined)) return;
+    await this.#attempt(path, async () => {
+      const content = known?.content ?? (await this.#read(path));
+      if (content === undefined) return;
+      const file = { path, syntax, content };
+      // A file that is not text is kept too, without a syntax.
+      this.files.set(path, { path, content });
+      const references = findReferences(file);
+      this.files.set(path, file);
+      for (const reference of references) await this.#addMatches(reference.target, reference.syntax);
+    });
+  }
+
+  async #addMatches(pattern: string, syntax: Syntax | undefined): Promise<void> {
+    await this.#attempt(pattern, async () => {
+      const { files } = await expandFiles([pattern]);
+      for (const path of files) await this.add(path, syntax);
+    });
+  }
+
+  /** Returns undefined for a folder, a pipe or a device. */
+  async #read(path: string): Promise<Buffer | undefined> {
+    const stats = await stat(path);
+    if (!stats.isFile()) return undefined;
+    if (this.files.size >= SERVER_FILES_MAX || this.#bytes + stats.size > SERVER_BYTES_MAX) {
+      const limit = `${SERVER_FILES_MAX} files and ${SERVER_BYTES_MAX} bytes`;
+      throw new Error(`the server's files exceed the limit of ${limit}; copy this file separately`);
+    }
+    this.#bytes += stats.size;
+    return readFile(path);
+  }
+
+  /** A missing file is no gap, because the server lacks it too. */
+  async #attempt(path: string, read: () => Promise<void>): Promise<void> {
+    try {
+      await read();
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
+        this.gaps.push(`${path}: ${toFault(error).detail}`);
+    }
+  }
+}

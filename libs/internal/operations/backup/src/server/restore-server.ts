@@ -1,0 +1,70 @@
+/**
+ * `ringwatch store restore --server-files`. The files go first, because they decide the server's stores and
+ * listeners. The server then runs until the rest is restored, so its agents reconnect meanwhile.
+ */
+import { resolve } from 'node:path';
+import { toFault } from '@ringwatch/kernel';
+import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { EXIT, Failure, type BrokerApi } from '@ringwatch/operator-client';
+import { readWholePart } from '../backup/part-files.ts';
+import type { Restored, RestoreSource } from '../backup/restore-backup.ts';
+import { withLaunchedServer } from './launched-server.ts';
+import { decodeServer, SERVER_CONTENTS, type ServerLayout } from './server-part.ts';
+import { writeServer } from './write-server.ts';
+
+export interface ServerRestoreOptions {
+  /** The fresh data folder. */
+  readonly data: string;
+  /** The program and the arguments that run `ringwatch start`. */
+  readonly launcher: readonly string[];
+  /** The command that repeats the restore without the server's files. */
+  readonly resumeCommand: string;
+  /** Restores all other parts. */
+  readonly restore: (broker: BrokerApi) => Promise<Restored>;
+  readonly log: (line: string) => void;
+}
+
+export interface RestoredServer extends Restored {
+  readonly server: { readonly data: string; readonly files: number };
+}
+
+/** @throws {Failure} before any write if the backup has no server files, or the folder is not fresh. */
+export async function restoreServer(
+  { backup, store }: RestoreSource,
+  { data: folder, launcher, resumeCommand, restore, log }: ServerRestoreOptions,
+): Promise<RestoredServer> {
+  if (backup.parts?.server === undefined) {
+    const remedy = 'use a backup that was taken with --server-files, or omit that flag';
+    throw new Failure(
+      `cannot restore the server: the backup has no ${SERVER_CONTENTS}; ${remedy}`,
+      EXIT.usage,
+    );
+  }
+  const server = decodeServer(await readWholePart(store, backup.parts.server));
+  const data = resolve(folder);
+  const { files, notes } = await writeServer(server, data);
+  for (const note of notes) log(note);
+  const flags = ['--data', data, ...toStartFlags(server.layout)];
+  const remedy = [
+    `${data} has the server's ${SERVER_CONTENTS}, but not all history and configuration. To finish:`,
+    `  ringwatch start ${flags.map(quoteShell).join(' ')}    (to change a setting, add its flag and --save)`,
+    `  ${resumeCommand}    (in another terminal)`,
+  ].join('\n');
+  log(`starting the server in ${data} for the restore`);
+  try {
+    const restored = await withLaunchedServer([...launcher, ...flags], restore, () => log(remedy));
+    return { ...restored, server: { data, files } };
+  } catch (error) {
+    const { message, exitCode } = error instanceof Failure ? error : new Failure(toFault(error).detail);
+    throw new Failure(`${message}\n${remedy}`, exitCode);
+  }
+}
+
+/** The folder remembers these flags after its first start. */
+function toStartFlags({ brokers, isSingle, services, listen }: ServerLayout): string[] {
+  const flags = isSingle ? ['--single'] : ['--brokers', String(brokers)];
+  if (services !== undefined) flags.push('--with-services', services);
+  if (listen === undefined) return flags;
+  if (listen.publicHost !== listen.address) flags.push('--advertise', listen.publicHost);
+  return [...flags, '--listen', listen.address, '--save'];
+}
