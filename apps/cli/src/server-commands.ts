@@ -1,5 +1,5 @@
 /** The commands for the server of `ringwatch start`: `reload` and `service install`. */
-import { fileURLToPath } from 'node:url';
+import { realpathSync } from 'node:fs';
 import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
 import { isProcessAlive } from '@ringwatch/kernel/internal/process-identity';
 import { asLines, EXIT, Failure } from '@ringwatch/operator-client';
@@ -36,7 +36,7 @@ export function addServerCommands(program: Command, { print }: CommandContext): 
       const data = findFolder();
       if (data === undefined)
         throw new Failure('cannot find a data folder here; run "ringwatch start --save" first', EXIT.usage);
-      const main = fileURLToPath(new URL('main.js', import.meta.url));
+      const main = realpathSync(process.argv[1] as string);
       const service = planService(data, [process.execPath, main]);
       const unit = formatUnit(service);
       if (dryRun) return print({ unit }, unit);
