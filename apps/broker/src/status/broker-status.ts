@@ -91,7 +91,6 @@ export class BrokerStatus {
       warnings: listSystemWarnings(this.readAlerts()),
       store: this.stores.store.kind,
       storeSwitch: this.stores.storeSwitch?.describe(),
-      keySpaceWarning: this.stores.keySpace?.warning,
       effectiveRetentionMs: this.#retention.effectiveMs,
       capacity: this.#capacity.read(),
       ...this.#readEvidence(),
@@ -199,9 +198,13 @@ export class BrokerStatus {
   }
 
   /** The fields of the status that the health checks read. */
-  #readEvidence(): Pick<StatusAnswer, 'backends' | 'lockedOut' | 'hostRetentionWarning'> {
+  #readEvidence(): Pick<StatusAnswer, 'backends' | 'lockedOut' | 'hostRetentionWarning' | 'keySpaceWarning'> {
     const hostRetentionWarning = describeShortHostRetention(this.settings, this.options.hostRetentionMs);
-    return { ...this.options.health.read(), hostRetentionWarning };
+    return {
+      ...this.options.health.read(),
+      hostRetentionWarning,
+      keySpaceWarning: this.stores.keySpace?.warning,
+    };
   }
 
   /** A full Redis refuses writes instead of shortening the retention. */

@@ -96,3 +96,12 @@ test('a new folder starts on the Redis of a stopped system', async () => {
   await shell.stop();
   expect((await other.start('--single', '--redis', redis.url)).code).toBeUndefined();
 });
+
+test('two systems that already share a database get a warning', async () => {
+  await shell.start();
+  await expect
+    .poll(() => other.run('health'), SOON)
+    .toMatchObject({
+      output: expect.stringContaining('writes the same Redis database'),
+    });
+});

@@ -122,6 +122,14 @@ export const CHECKS: readonly Check[] = [
     isTransient: true,
   },
   {
+    id: 'shared-redis',
+    severity: 'warning',
+    title: 'Redis shared',
+    advice: 'Another ringwatch system writes the same Redis database. Stop it, or give it another database.',
+    find: ({ brokers }) =>
+      brokers && [...new Set(brokers.flatMap(({ status }) => status?.keySpaceWarning ?? []))],
+  },
+  {
     id: 'consul-omitted',
     severity: 'warning',
     title: 'Consul omitted',

@@ -25,6 +25,7 @@ const FAULTS: readonly (readonly [check: string, severity: string, Evidence])[] 
   ['config-sync-down', 'warning', { configSyncs: [{ name: 'sync', error: 'refused' }] }],
   ['store', 'problem', broker({ checks: { store: DEGRADED } })],
   ['broker', 'problem', broker({ checks: { store: OK, log: DEGRADED } })],
+  ['shared-redis', 'warning', broker({ status: { keySpaceWarning: 'shared' } })],
   ['consul-omitted', 'warning', sync({ 'former-consul': DEGRADED })],
   ['embedded-lost', 'warning', sync({ embedded: OK, 'lost-documents': DEGRADED })],
   ['unmerged', 'warning', sync({ 'carry-over': DEGRADED })],

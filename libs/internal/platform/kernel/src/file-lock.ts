@@ -11,18 +11,17 @@
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { assert } from './assert.ts';
 import { Fault, toFault } from './fault.ts';
+import { identifyProcess, isProcessAlive } from './process-identity.ts';
 
 /** Maximum number of consecutive processes that may crash while taking over one lock. */
 const TAKEOVERS_MAX = 100;
-/** Field numbers of /proc/pid/stat, as in proc(5). */
-const STAT_FIELDS = { state: 3, threads: 20, startTime: 22 };
 
 /**
  * Acquires the lock file at `path` and returns a function that releases it.
  * @throws {Fault} `failed_precondition`, reason `store_locked`, if any process (including this one) holds it.
  */
 export function acquireFileLock(path: string): () => void {
-  const own = identityOf(process.pid);
+  const own = identifyProcess(process.pid);
   if (!createNew(path, own)) takeOver(path, own);
   return () => {
     if (read(path) === own) rmSync(path, { force: true });
@@ -85,38 +84,10 @@ function read(path: string): string | undefined {
   }
 }
 
-function isAlive(identity: string): boolean {
-  const pid = Number.parseInt(identity, 10);
-  if (!(pid > 0)) return false;
-  try {
-    process.kill(pid, 0);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false; // EPERM means it is alive.
-  }
-  return identityOf(pid) === identity && !isZombie(pid);
-}
-
-/** Returns `pid start-time`. The start time is empty on other systems than Linux. */
-function identityOf(pid: number): string {
-  return `${pid} ${readStat(pid, 'startTime')}`;
-}
-
-/** The state is that of the main thread. Other threads may still be completing a write. */
-function isZombie(pid: number): boolean {
-  return readStat(pid, 'state') === 'Z' && Number(readStat(pid, 'threads')) <= 1;
-}
-
-function readStat(pid: number, field: keyof typeof STAT_FIELDS): string {
-  const stat = read(`/proc/${pid}/stat`) ?? '';
-  // Field 2 is the program name in parentheses and may contain anything, so count the fields after it.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return fields[STAT_FIELDS[field] - STAT_FIELDS.state] ?? '';
-}
-
 /** @throws {Fault} `failed_precondition` if a running process holds the file. */
 function throwIfHeld(path: string): void {
   const owner = read(path);
-  if (owner === undefined || !isAlive(owner)) return;
+  if (owner === undefined || !isProcessAlive(owner)) return;
   const detail = `${path} is in use by process ${owner.split(' ')[0]}`;
   throw new Fault('failed_precondition', detail, { reason: 'store_locked' });
 }
