@@ -18,11 +18,11 @@ const GRANTED_LINE = new RegExp(`^${GRANTED_PREFIX}(.*)\\r?\\n?`, 'm');
 
 /** Sets top-level keys in a YAML text. JSON is valid YAML, and keeps every value a text. */
 export function mergeSettings(previous: string | undefined, settings: AgentSettings): string {
-  let text = (previous ?? HEADER).replaceAll('\r\n', '\n').replace(/(?<=[^\n])$/, '\n');
+  let text = (previous ?? HEADER).replaceAll(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n');
   for (const [key, value] of Object.entries(settings)) {
     const line = value === undefined ? '' : `${key}: ${JSON.stringify(value)}\n`;
-    // The value may continue on indented lines, or as list items.
-    const entry = new RegExp(String.raw`^["']?${key}["']? *:.*\n(?:(?:[ \t]|- ).*\n)*`, 'm');
+    // The value may continue on indented lines or as list items, also after blank lines and comments.
+    const entry = new RegExp(String.raw`^["']?${key}["']? *:.*\n(?:(?:(?:#.*)?\n)*(?:[ \t]|- ).*\n)*`, 'm');
     text = entry.test(text) ? text.replace(entry, () => line) : text + line;
   }
   return text;
