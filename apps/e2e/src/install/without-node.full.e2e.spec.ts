@@ -42,8 +42,7 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces, which need root
   }
 
   function ringwatch(words: string): Promise<string> {
-    const exports = launcher.output().match(/^ +export .*/gm) ?? [];
-    return server.asUser([...exports, `${RINGWATCH} ${words}`].join('\n'));
+    return server.asUser(`${RINGWATCH} ${words}`);
   }
 
   async function expectNewReports({ name }: Machine): Promise<void> {
