@@ -94,7 +94,7 @@ workstation() {
   ip link add switch type bridge
   ip address add 10.0.0.100/24 dev switch
   ip link set switch up
-  npm_config_registry=$(npm config get registry)
+  npm_config_registry=$(npm config get registry --cache "$folder/npm-output")
   export folder npm_config_registry npm_config_offline=true no_proxy='*' PATH=${node%/*}:$PATH
   export -f ssh
   for n in 1 2 3 4; do start_machine $n; done

@@ -43,7 +43,8 @@ test.each([[[TOKEN]], [['--token-file', TOKEN]], [[`--token=${TOKEN}`]]])(
 
 test("joining again replaces the generated keys in any form, and keeps the user's lines", () => {
   const edited =
-    '# mine\r\nbrokers:\r\n- a:1\r\n\r\n# spare\r\n- b:1\r\nlabel:\r\n  env: prod\r"host-id" : old\r\ninterval-ms: 5000';
+    '# mine\r\nbrokers:\r\n- a:1\r\n\r\n# spare\r\n- b:1\r\n' +
+    'label:\r\n  env: prod\r"host-id" : old\r\ninterval-ms: 5000';
   expect(mergeSettings(edited, { 'host-id': '$&', brokers: ['c:1'], authority: '/a b' })).toBe(
     '# mine\nbrokers: ["c:1"]\nlabel:\n  env: prod\nhost-id: "$&"\ninterval-ms: 5000\nauthority: "/a b"\n',
   );
