@@ -58,6 +58,16 @@ test.each(['redis-cluster', 'redis'])(
   },
 );
 
+test("the backup job can use its machine's role instead of a key file", async () => {
+  const workstation = new Workstation();
+  const s3 = 'destination: "s3://backups", s3-endpoint: "https://s3.example", s3-credential-source: instance';
+  await workstation.deploy(`${ONE_MACHINE}backup: { machine: m1, ${s3} }`);
+  const [, variables] =
+    [...workstation.readAll('machines')].find(([path]) => path.endsWith('backup.env')) ?? [];
+  expect(variables).toContain('\nRINGWATCH_S3_CREDENTIAL_SOURCE=instance\n');
+  expect(variables).not.toContain('CREDENTIALS_FILE');
+});
+
 test('a secret reaches only the processes that need it, in files that only the owner can read', async () => {
   const workstation = new Workstation();
   workstation.write('slack.url', 'https://slack.example/secret');

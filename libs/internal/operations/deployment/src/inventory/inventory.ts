@@ -47,6 +47,8 @@ export interface Backup {
   readonly s3Endpoint: string | undefined;
   readonly s3Region: string | undefined;
   readonly credentials: Buffer | undefined;
+  /** Set if the job gets its keys from a role. */
+  readonly credentialSource: string | undefined;
 }
 
 export interface Inventory {

@@ -14,6 +14,8 @@ const DESTINATION: ValueFormat = {
   accepts: (text) => S3_URL.test(text) || FOLDER.accepts(text),
   expected: `s3://BUCKET/PREFIX, or ${FOLDER.expected}`,
 };
+/** The other sources need variables that only a container platform sets. */
+const CREDENTIAL_SOURCE = matching(/^instance$/, 'instance, for the role of the EC2 instance profile');
 
 export function readRedis(section: Mapping): Redis | undefined {
   const tlsKeys = ['ca-file', 'cert-file', 'key-file'];
@@ -62,7 +64,7 @@ export function readConsul(section: Mapping): Consul {
 }
 
 export function readBackup(section: Mapping, machines: readonly Machine[]): Backup {
-  const s3Keys = ['s3-endpoint', 's3-region', 's3-credentials-file'];
+  const s3Keys = ['s3-endpoint', 's3-region', 's3-credentials-file', 's3-credential-source'];
   section.allowOnly(['machine', 'destination', 'keep', ...s3Keys]);
   const machine = section.required('machine', {
     accepts: (text) => machines.some(({ name }) => name === text),
@@ -71,8 +73,7 @@ export function readBackup(section: Mapping, machines: readonly Machine[]): Back
   const destination = section.required('destination', DESTINATION);
   if (destination.startsWith('/'))
     refuseKeys(section, s3Keys, 'the destination is a folder; remove this key');
-  if (destination.startsWith('s3:') && !section.fields.has('s3-credentials-file'))
-    section.fail('s3-credentials-file', "the key is missing; set it to a file with the bucket's keys");
+  if (destination.startsWith('s3:')) checkS3Access(section);
   return {
     machine,
     destination,
@@ -80,7 +81,22 @@ export function readBackup(section: Mapping, machines: readonly Machine[]): Back
     s3Endpoint: section.optional('s3-endpoint', HTTP_URL),
     s3Region: section.optional('s3-region', NAME),
     credentials: section.file('s3-credentials-file'),
+    credentialSource: section.optional('s3-credential-source', CREDENTIAL_SOURCE),
   };
+}
+
+function checkS3Access(section: Mapping): void {
+  if (section.fields.has('s3-credential-source'))
+    refuseKeys(
+      section,
+      ['s3-credentials-file'],
+      'the file would override s3-credential-source; remove one key',
+    );
+  else if (!section.fields.has('s3-credentials-file'))
+    section.fail(
+      's3-credentials-file',
+      "the key is missing; set it to a file with the bucket's keys, or set s3-credential-source to instance",
+    );
 }
 
 function refuseKeys(section: Mapping, keys: readonly string[], message: string): void {

@@ -67,6 +67,10 @@ test.each([
   [`${ONE_MACHINE}backup: { machine: m9, destination: /srv/b }`, /backup.machine: invalid value "m9"/],
   [`${ONE_MACHINE}backup: { machine: m1, destination: /tmp/b }`, /invalid value "\/tmp\/b".* outside/],
   [`${ONE_MACHINE}backup: { machine: m1, destination: "s3://bucket" }`, /s3-credentials-file: the key is/],
+  [
+    `${ONE_MACHINE}backup: { machine: m1, destination: "s3://bucket", s3-credential-source: container }`,
+    /s3-credential-source: invalid value "container".*instance/,
+  ],
 ])('an invalid inventory names the line and the cause, and writes nothing: %#', async (text, error) => {
   const workstation = new Workstation();
   await expect(workstation.deploy(text)).rejects.toThrow(error);

@@ -16,6 +16,7 @@ export function createBackupFiles(inventory: Inventory, secrets: Secrets, backup
     RINGWATCH_TOKEN_FILE: folder.add('backup.token', secrets.tokenOf(name)),
     RINGWATCH_S3_ENDPOINT: backup.s3Endpoint,
     RINGWATCH_S3_REGION: backup.s3Region,
+    RINGWATCH_S3_CREDENTIAL_SOURCE: backup.credentialSource,
     RINGWATCH_S3_CREDENTIALS_FILE: backup.credentials && folder.add('s3.credentials', backup.credentials),
   };
   // The formats of these values allow no character that systemd interprets.
