@@ -1,6 +1,7 @@
 import process from 'node:process';
 import type { ExportOptions, Imported, ReadOptions } from '@ringwatch/backup';
 import { toFault } from '@ringwatch/kernel';
+import { parseIsoTime } from '@ringwatch/kernel/internal/text';
 import { EXIT, Failure, plural } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
@@ -14,6 +15,7 @@ interface ExportFlags extends ExportOptions {
 interface SendOptions {
   readonly format?: string;
   readonly rate?: string;
+  readonly utcOffset?: string;
 }
 
 /** Adds `store export` and `store import`, which work through the brokers. */
@@ -59,7 +61,13 @@ export function addReportCommands(store: Command, { api, print }: CommandContext
         ',',
       ]),
     )
-    .action(async (file: string, { rate, ...options }: SendOptions & ReadOptions) => {
+    .option('--host <id>', 'the host of a CSV file that names none')
+    .option(
+      '--utc-offset <offset>',
+      'offset of the times in CSV that have none, such as +02:00; default: UTC',
+    )
+    .action(async (file: string, { rate, utcOffset, ...given }: SendOptions & ReadOptions) => {
+      const options = { ...given, utcOffsetSeconds: parseUtcOffset(utcOffset) };
       const { importFile } = await import('@ringwatch/backup');
       printImported(await withFailures(importFile(api(), file, rateOf(rate), options)));
     });
@@ -72,6 +80,13 @@ export async function withFailures<R>(work: Promise<R>): Promise<R> {
   } catch (error) {
     throw error instanceof Failure ? error : new Failure(toFault(error).detail);
   }
+}
+
+function parseUtcOffset(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const epoch = parseIsoTime(`1970-01-01T00:00${text}`);
+  if (epoch !== undefined && /^[+-]/.test(text)) return -epoch.seconds;
+  throw new Failure(`--utc-offset must be an offset such as +02:00 or -05:00, got "${text}"`, EXIT.usage);
 }
 
 export function rateOf(text: string | undefined): number | undefined {

@@ -207,7 +207,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'store export': [
     ['Export the load of the last day', 'ringwatch store export load.csv --start now-1d --metrics load1'],
   ],
-  'store import': [['Import an exported file', 'ringwatch store import load.csv']],
+  'store import': [
+    ['Import an exported file', 'ringwatch store import load.csv'],
+    ["Import Grafana's CSV download", 'ringwatch store import panel.csv --host web-1 --utc-offset=-05:00'],
+  ],
   'store backups list': [
     ['List the backups in a bucket', 'ringwatch store backups list s3://backups/ringwatch'],
   ],

@@ -117,7 +117,7 @@ function cacheKey(keys: LRUCache<string, string>, { metric, position }: MetricRo
 export function cellFailure(
   { source, unit }: RowSource,
   position: number,
-  column: Column,
+  column: string,
   problem: string,
 ): Failure {
   return new Failure(`${source}, ${unit} ${position}, column "${column}": ${problem}`);

@@ -28,6 +28,11 @@ export function readReports(
   options: ReadOptions & { readonly format?: string },
 ): AsyncIterable<FilePage> {
   const format = formatOf(file, options.format);
+  if (format !== csvFormat && (options.host ?? options.utcOffsetSeconds) !== undefined)
+    throw new Failure(
+      `--host and --utc-offset apply only to CSV; omit them for ${sourceOf(file)}`,
+      EXIT.usage,
+    );
   async function* pages(): AsyncGenerator<FilePage> {
     let count = 0;
     for await (const page of format.decode(file, options)) {

@@ -19,6 +19,10 @@ export interface ReadOptions {
   readonly encoding?: string | undefined;
   /** Decimal separator of a CSV file. Default: inferred from the file. */
   readonly decimalSeparator?: '.' | ',' | undefined;
+  /** The host of the rows of a CSV file that name none. */
+  readonly host?: string | undefined;
+  /** The offset of the times in a CSV file that have none. Default: 0. */
+  readonly utcOffsetSeconds?: number | undefined;
   /** Receives notices about parts of the file that were ignored or interpreted. */
   readonly warn?: (notice: string) => void;
 }
