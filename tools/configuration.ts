@@ -246,6 +246,8 @@ const INTRODUCTION = [
   'separate the values with commas in the variable. A process with an invalid configuration lists all errors',
   'and exits with code 78. `--help` prints the same descriptions.',
   '',
+  'A size accepts a unit: `150GB` and `150G` are powers of 1,000, and `150GiB` and `150Gi` powers of 1,024.',
+  '',
   'A process logs a warning for each `RINGWATCH_*` variable that no ringwatch program reads, with the',
   'nearest known name.',
   '',

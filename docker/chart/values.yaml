@@ -108,7 +108,7 @@ broker:
   scaleDownPolicy: { enabled: true }
   nodeSelector: {}
   tolerations: []
-  # Further variables, such as RINGWATCH_STORE_BYTES_MAX: '150000000000'. Each component has this value.
+  # Further variables, such as RINGWATCH_STORE_BYTES_MAX: 150GiB. Each component has this value.
   # Do not repeat a variable that the chart sets: Kubernetes rejects the duplicate.
   env: {}
 

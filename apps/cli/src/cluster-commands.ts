@@ -1,6 +1,7 @@
 /** The commands that change a cluster's members, placement and version, or recover it. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
+import { parseSize } from '@ringwatch/kernel/internal/text';
 import { EXIT, Failure, logProgress, plural, type BrokerApi } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
 import { nameOf, planText, recoveryText } from './cluster-view.ts';
@@ -67,8 +68,9 @@ function addMovesCommand(program: Command, { api, print }: CommandContext): void
     )
     .action(async (action: string, bytes?: string) => {
       if (action === 'rate' && bytes !== undefined) {
-        await api().limitCopying(bytes);
-        return print({ bytesPerSecond: Number(bytes) }, '');
+        const rate = String(parseSize(bytes) ?? bytes);
+        await api().limitCopying(rate);
+        return print({ bytesPerSecond: Number(rate) }, '');
       }
       if ((action !== 'pause' && action !== 'resume') || bytes !== undefined)
         throw new Failure('usage: "moves pause", "moves resume" or "moves rate BYTES"', EXIT.usage);

@@ -2,6 +2,7 @@
 import { normalizeAccess } from '@ringwatch/access/internal';
 import { Fault } from '@ringwatch/kernel';
 import { parseDuration } from '@ringwatch/kernel/internal/duration';
+import { parseSize } from '@ringwatch/kernel/internal/text';
 import { z } from 'zod';
 import { familySchema, type Family } from '../families.ts';
 
@@ -13,7 +14,7 @@ type Fields = Readonly<Record<string, unknown>>;
  */
 export function normalizeDocument(family: Family, key: string, value: unknown): unknown {
   if (family === 'query-routes') return withoutTableId(key, value);
-  return convertDurations(familySchema(family), family === 'access' ? normalizeAccess(value) : value, '');
+  return convertUnits(familySchema(family), family === 'access' ? normalizeAccess(value) : value, '');
 }
 
 function withoutTableId(key: string, value: unknown): unknown {
@@ -26,15 +27,17 @@ function withoutTableId(key: string, value: unknown): unknown {
 }
 
 /** Follows the schema, so that a label whose name ends in `Ms` keeps its text. */
-function convertDurations(schema: unknown, value: unknown, name: string): unknown {
-  if (schema instanceof z.ZodOptional) return convertDurations(schema.unwrap(), value, name);
+function convertUnits(schema: unknown, value: unknown, name: string): unknown {
+  if (schema instanceof z.ZodOptional) return convertUnits(schema.unwrap(), value, name);
   if (schema instanceof z.ZodNumber && name.endsWith('Ms') && typeof value === 'string')
     return parseDuration(value) ?? value;
+  if (schema instanceof z.ZodNumber && name.endsWith('BytesMax') && typeof value === 'string')
+    return parseSize(value) ?? value;
   if (!isPlainObject(value) || !(schema instanceof z.ZodObject || schema instanceof z.ZodRecord))
     return value;
   const fields = Object.entries(value).map(([field, given]) => {
     const inner: unknown = schema instanceof z.ZodObject ? schema.shape[field] : schema.valueType;
-    return [field, convertDurations(inner, given, field)];
+    return [field, convertUnits(inner, given, field)];
   });
   return Object.fromEntries(fields);
 }

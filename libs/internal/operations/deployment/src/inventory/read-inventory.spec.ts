@@ -15,7 +15,7 @@ test("the reference's example is valid, and a machine's settings are added to th
   );
   const { machines, warnings } = await read(/```yaml\n([^]*?)```/.exec(page)?.[1] ?? '');
   expect(machines.map(({ ssh }) => ssh).slice(2)).toEqual(['root@10.0.0.3', 'admin@web-1.example']);
-  expect(machines[1]?.apps.get('broker')?.get('store-bytes-max')).toBe('100000000000');
+  expect(machines[1]?.apps.get('broker')?.get('store-bytes-max')).toBe('100GB');
   expect(machines[3]?.apps.get('agent')?.get('label')).toEqual(new Map([['role', 'web']]));
   expect(warnings).toEqual([expect.stringContaining('notifies nobody')]);
 });

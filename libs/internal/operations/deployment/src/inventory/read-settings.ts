@@ -1,4 +1,5 @@
 /** Reads a `settings` section, and checks its keys and their types against the apps' flags. */
+import { parseSize, SIZE_FORMS } from '@ringwatch/kernel/internal/text';
 import { APP_FLAGS } from '../gen/app-flags.ts';
 import { APPS, type App, type Settings, type SettingValue } from './inventory.ts';
 import type { Mapping } from './mapping.ts';
@@ -17,6 +18,7 @@ const PORT: ValueFormat = {
   accepts: (text) => /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535,
   expected: 'a port from 1 to 65535',
 };
+const SIZE: ValueFormat = { accepts: (text) => parseSize(text) !== undefined, expected: SIZE_FORMS };
 const FORMATS: Readonly<Record<string, ValueFormat>> = {
   number: matching(/^\d{1,16}(\.\d{1,16})?$/, 'a number without a unit or separators'),
   boolean: matching(/^(true|false|yes|no|on|off)$/i, 'true or false'),
@@ -108,6 +110,7 @@ function readLabels(labels: Mapping): ReadonlyMap<string, string> {
 function formatOf(key: string, kind: string | readonly string[]): ValueFormat {
   if (key === 'data-dir') return FOLDER;
   if (key.endsWith('-port')) return PORT;
+  if (/-bytes(-max)?$/.test(key)) return SIZE;
   if (typeof kind === 'string') return FORMATS[kind] ?? TEXT;
   return { accepts: (text) => kind.includes(text), expected: `one of ${kind.join(', ')}` };
 }

@@ -4,6 +4,7 @@ export { decodeText, TextStreamDecoder, type DecodeOptions } from './decode-text
 export { ISO_TIME_EXAMPLE, parseIsoTime, type IsoTime } from './iso-time.ts';
 export { DEFAULT_JSON_LIMITS, type JsonLimits } from './json-limits.ts';
 export { parseJson, parseJsonLines, type JsonOptions } from './parse-json.ts';
+export { parseSize, SIZE_FORMS } from './parse-size.ts';
 export { parseTime, TIME_FORMS } from './parse-time.ts';
 export {
   labelColumns,

@@ -2,6 +2,7 @@
  * Reads raw field values from flags, the environment and a file, in that order of precedence. Errors are
  * collected rather than thrown, so that the user sees all of them at once.
  */
+import { parseSize } from '@ringwatch/kernel/internal/text';
 import type { ConfigField } from './config-field.ts';
 
 /** The values from the command line and the environment, before validation. */
@@ -90,6 +91,11 @@ function textsOfEnv(field: ConfigField, text: string | undefined): readonly stri
   return field.kind === 'list' ? splitList(text) : [text];
 }
 
+/** The name of a number ends in its unit, or in its unit and `Max`. */
+export function isSize({ kind, name }: ConfigField): boolean {
+  return kind === 'number' && /Bytes(Max)?$/.test(name);
+}
+
 export function splitList(text: string): string[] {
   return text.split(',').map((part) => part.trim());
 }
@@ -99,7 +105,8 @@ function valueOf(field: ConfigField, texts: readonly string[]): unknown {
   const text = texts[0] as string;
   switch (field.kind) {
     case 'number':
-      return NUMBER.test(text) ? Number(text) : text;
+      if (NUMBER.test(text)) return Number(text);
+      return (isSize(field) ? parseSize(text) : undefined) ?? text;
     case 'boolean':
       return text === 'true' || text === '1' ? true : text === 'false' || text === '0' ? false : text;
     case 'list':

@@ -142,3 +142,15 @@ test.each(['p@secret', 'p/secret'])('the unencoded password %s is cut out of a l
   expect(url).not.toContain('secret');
   expect(url).toContain('@a:1');
 });
+
+test('only a size accepts a unit, and its error names the forms', () => {
+  const sizes = z.object({ storeBytesMax: z.number().int().default(1), hostsMax: z.number().default(1) });
+  const parseSizes = (...argv: string[]) => parseConfig({ name: 'broker', schema: sizes, argv, env: {} });
+  expect(parseSizes('--store-bytes-max', '141GiB')).toMatchObject({
+    config: { storeBytesMax: 141 * 2 ** 30 },
+  });
+  expect(parseSizes('--store-bytes-max', '1,5GB')).toMatchObject({
+    text: expect.stringContaining('as 512MiB'),
+  });
+  expect(parseSizes('--hosts-max', '1K')).toMatchObject({ kind: 'exit' });
+});

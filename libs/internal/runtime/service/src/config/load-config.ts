@@ -5,10 +5,11 @@
  *    (EX_CONFIG).
  * 2. Secrets and the user part of URLs never reach a log: {@link redactConfig}.
  */
+import { SIZE_FORMS } from '@ringwatch/kernel/internal/text';
 import { z } from 'zod';
 import { describeBuild } from '../build.ts';
 import { describeConfig, type ConfigField, type ConfigSchema } from './config-field.ts';
-import { readSources, type ConfigFile, type RawConfig } from './config-source.ts';
+import { isSize, readSources, type ConfigFile, type RawConfig } from './config-source.ts';
 import { unknownVariableWarnings } from './unknown-variables.ts';
 
 /** `sysexits.h` EX_CONFIG. */
@@ -100,13 +101,14 @@ function faultText(
 ): string {
   const field = fields.find((each) => each.name === issue.path[0]);
   if (field === undefined) return issue.message;
+  const message = isSize(field) && issue.code === 'invalid_type' ? `expected ${SIZE_FORMS}` : issue.message;
   // A value from a file is never shown: a mistyped line can put a secret under any key.
-  if (origins.has(field.name)) return `${origins.get(field.name)}: ${issue.message}`;
+  if (origins.has(field.name)) return `${origins.get(field.name)}: ${message}`;
   const given = values[field.name];
   if (given === undefined && field.required)
     return `${field.flag} (${field.env}) is required: ${field.description}`;
   const shown = field.secret || given === undefined ? '' : `, got ${JSON.stringify(redactUrls(given))}`;
-  return `${field.flag} (${field.env}): ${issue.message}${shown}`;
+  return `${field.flag} (${field.env}): ${message}${shown}`;
 }
 
 function helpText(name: string, fields: readonly ConfigField[]): string {
