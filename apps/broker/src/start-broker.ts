@@ -14,6 +14,7 @@ import {
   restoreSnapshot,
   StoreMove,
   toIngestPartitions,
+  watchDiskNeed,
   WriteAvailability,
   type ControlGroup,
   type Membership,
@@ -282,6 +283,7 @@ function publishStatus(
     logBytesMax: config.logBytesMax,
     head: { bytesMax: opened.memory.headBytes, usage: () => readPath.thread.headUsage },
     series: () => opened.host.seriesBudget.usage,
+    diskNeed: watchDiskNeed({ dataDir: config.dataDir, stores: opened, settings, logSpace }),
     readDefaults: () => ({ nodeExporterAliases: hasAliases(), codec, ruleIntervalMs, ruleAlertsMax }),
   });
   status.publish(metrics, readiness, availability);

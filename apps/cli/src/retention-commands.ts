@@ -57,7 +57,10 @@ function describePreview({ rules, effects, usesDefault, hasRawReports }: Preview
   });
   if (effects.some(({ outcome }) => outcome === 'shortened')) lines.push(SHORTENED_NOTE);
   if (usesDefault) lines.push('brokers/settings has no historyRetentionMs, so its default applies.');
-  return asLines([...lines, 'Hourly rollups stay for 400 days. Expired history does not return.']);
+  return asLines([
+    ...lines,
+    'Hourly rollups stay for rollupRetentionMs, by default 400 days. Expired history does not return.',
+  ]);
 }
 
 function describeEffect({ outcome, data, hosts, startMs, endMs, bytes }: Effect): string {

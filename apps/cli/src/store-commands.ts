@@ -24,11 +24,13 @@ import { confirmHostDeletion } from './hosts/host-actions.ts';
 import { addDeleteEmbedded, checkMoveFlags, moveEmbedded } from './move/embedded-commands.ts';
 
 const DEFAULT_HISTORY_DAYS = DEFAULT_RETENTION.historyMs / DAY_MS;
+const ROLLUP_DAYS_MAX = 400;
 const HISTORY_DAYS_MAX = HISTORY_RETENTION_MAX_MS / DAY_MS;
 
 interface PlanFlags {
   readonly imported?: boolean;
   readonly days: string;
+  readonly rollupDays: string;
 }
 
 type MoveFlags = Omit<MoveOptions, 'broker' | 'onProgress' | 'rate' | 'windowSeconds'> & {
@@ -187,15 +189,13 @@ function addMoveAndPlanCommands(store: Command, context: CommandContext): void {
     .description("estimate Redis memory and a broker's needs from the hosts, metrics per host and interval")
     .option('--imported', 'the series come from scraping, remote_write or OTLP instead of agents')
     .option('--days <days>', 'the retention of the history', String(DEFAULT_HISTORY_DAYS))
+    .option('--rollup-days <days>', 'the retention of the hourly rollups on disk', String(ROLLUP_DAYS_MAX))
     .action(async (first: string, second: string, third: string, flags: PlanFlags) => {
       const [hosts = 0, metrics = 0, seconds = 0] = [first, second, third].map(Number);
       if (!(hosts > 0 && metrics > 0 && seconds > 0))
         throw new Failure('hosts, metrics and seconds must be positive numbers', EXIT.usage);
-      const historyDays = Number(flags.days);
-      if (!(historyDays > 0 && historyDays <= HISTORY_DAYS_MAX)) {
-        const range = `a number above 0 and at most ${HISTORY_DAYS_MAX}`;
-        throw new Failure(`--days ${flags.days} is invalid: pass ${range}`, EXIT.usage);
-      }
+      const historyDays = parseDays('--days', flags.days, HISTORY_DAYS_MAX);
+      const rollupDays = parseDays('--rollup-days', flags.rollupDays, ROLLUP_DAYS_MAX);
       const { estimateNeeds, needsText } = await import('./redis-commands.ts');
       const kind = flags.imported === true ? 'imported' : 'reports';
       const inRedis = estimateNeeds(hosts, metrics, seconds, historyDays);
@@ -207,7 +207,14 @@ function addMoveAndPlanCommands(store: Command, context: CommandContext): void {
         seriesPerHost: metrics,
         everySeconds: seconds,
         historyDays,
+        rollupDays,
       });
       print({ ...needs, broker }, needsText(needs, historyDays) + formatBrokerNeeds(broker));
     });
+}
+
+function parseDays(flag: string, text: string, max: number): number {
+  const days = Number(text);
+  if (days > 0 && days <= max) return days;
+  throw new Failure(`${flag} ${text} is invalid: pass a number above 0 and at most ${max}`, EXIT.usage);
 }

@@ -16,6 +16,7 @@ import { alertRule, plainLabels } from './rule-schema.ts';
 const SECOND_MS = 1_000;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
+const ROLLUP_RETENTION_MAX_MS = 400 * DAY_MS;
 const COUNT_MAX = 1_000_000;
 
 const PORT_MAX = 65_535;
@@ -104,6 +105,11 @@ export const brokerSettings = z
     historyRetentionMs: durationMs(HISTORY_RETENTION_MAX_MS)
       .optional()
       .describe('Lifetime of packed history, milliseconds'),
+    rollupRetentionMs: durationMs(ROLLUP_RETENTION_MAX_MS).optional().meta({
+      description:
+        'Lifetime of hourly rollups, milliseconds; at least the longest historyRetentionMs applies',
+      defaultText: '400 days',
+    }),
     intervalMs: z
       .number()
       .int()

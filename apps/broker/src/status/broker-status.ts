@@ -22,7 +22,7 @@ import { describeShortHostRetention } from '../retention/host-retention-warning.
 
 const PACKED = packedTierOf(MAIN_CLUSTER);
 
-interface StatusOptions extends Pick<CapacitySources, 'head' | 'series'> {
+interface StatusOptions extends Pick<CapacitySources, 'head' | 'series' | 'diskNeed'> {
   readonly health: BrokerHealth;
   readonly logBytesMax: number;
   readonly hostRetentionMs?: number | undefined;

@@ -15,6 +15,7 @@ import {
   withDefaultSettings,
 } from '@ringwatch/config-store/internal';
 import { Failure, type ConfigApi, type DocumentId, type Status } from '@ringwatch/operator-client';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 
 /** The sources of defaults outside a document. The defaults of an unknown source are left out. */
 export interface DefaultSources {
@@ -69,6 +70,7 @@ function defaultsOf(
         ...withDefaultSettings({}),
         dropSeries: [],
         promoteResourceAttributes: [],
+        rollupRetentionMs: ROLLUP_RETENTION_MS,
         haPairs: value['haPairs'] === undefined ? undefined : { failoverMs: HA_FAILOVER_MS },
         nodeExporterAliases: broker?.nodeExporterAliases,
       };

@@ -2,12 +2,17 @@
 import { describeDuration } from '@ringwatch/kernel/internal/duration';
 import { Failure, idOf, type ConfigApi, type DocumentId } from '@ringwatch/operator-client';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { printWarnings } from '../confirm.ts';
 
 const SETTINGS = 'brokers/settings';
 const FAMILIES = ['brokers', 'routes'];
-const FIELDS = ['historyRetentionMs', 'rawRetentionMs'] as const;
-const DEFAULTS = { historyRetentionMs: DEFAULT_RETENTION.historyMs, rawRetentionMs: DEFAULT_RETENTION.rawMs };
+const FIELDS = ['historyRetentionMs', 'rawRetentionMs', 'rollupRetentionMs'] as const;
+const DEFAULTS = {
+  historyRetentionMs: DEFAULT_RETENTION.historyMs,
+  rawRetentionMs: DEFAULT_RETENTION.rawMs,
+  rollupRetentionMs: ROLLUP_RETENTION_MS,
+};
 
 type Field = (typeof FIELDS)[number];
 /** The values of documents, by `family/key`. */
@@ -47,12 +52,14 @@ function listShortened(before: Documents, writes: readonly Write[]): string[] {
     for (const field of FIELDS) {
       const fromMs = findRetention(before, id, field);
       const toMs = findRetention(after, id, field);
-      if (toMs >= fromMs) continue;
+      const isRollups = field === 'rollupRetentionMs';
+      if (toMs >= fromMs || (isRollups && id !== SETTINGS)) continue;
+      const effect = isRollups ? 'older rollups are deleted in an hour' : 'new data expires after that time';
       const cause = readField(after, id, field) === undefined ? ', because it is no longer set' : '';
       const undo = `ringwatch config ${before.has(id) ? 'rollback' : 'delete'} ${id}`;
       warnings.push(
         `${field} of ${id} falls from ${describeDuration(fromMs)} to ${describeDuration(toMs)}${cause}; ` +
-          `new data expires after that time; to undo the change, run "${undo}"`,
+          `${effect}; to undo the change, run "${undo}"`,
       );
     }
   }

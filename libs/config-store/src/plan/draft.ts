@@ -117,6 +117,7 @@ export class Draft {
       hasRuleFiles: () => (hasRuleFiles ??= checks.hasRuleFiles?.() ?? Promise.resolve(false)),
       hasDropRules: () => checks.hasDropRules?.() ?? Promise.resolve(false),
       hasPromotedAttributes: () => checks.hasPromotedAttributes?.() ?? Promise.resolve(false),
+      hasRollupRetention: () => checks.hasRollupRetention?.() ?? Promise.resolve(false),
       hasBuckets: () => (hasBuckets ??= checks.hasBuckets?.() ?? Promise.resolve(false)),
       checkSelector: (selector) => checks.checkSelector?.(selector),
     };

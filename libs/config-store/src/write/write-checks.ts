@@ -24,6 +24,8 @@ export interface AlertRuleChecks {
   hasBuckets?(): Promise<boolean>;
   /** As `isFinalised`, for version 10. If absent, the setting `promoteResourceAttributes` is refused. */
   hasPromotedAttributes?(): Promise<boolean>;
+  /** @internal As `isFinalised`, for version 11. If absent, the setting `rollupRetentionMs` is refused. */
+  hasRollupRetention?(): Promise<boolean>;
   /** @throws {Fault} for an invalid series selector. */
   checkSelector?(selector: string): unknown;
 }
@@ -66,6 +68,8 @@ export async function checkChange(
       (await checks?.hasPromotedAttributes?.()) !== true
     )
       throw oldCluster('the setting promoteResourceAttributes', 'promotedAttributes');
+    if (settings.rollupRetentionMs !== undefined && (await checks?.hasRollupRetention?.()) !== true)
+      throw oldCluster('the setting rollupRetentionMs', 'rollupRetention');
   }
   if (family === 'storage-clusters' && valueOf(family, text).credentials !== undefined)
     await requireFinalised('a storage cluster with credentials', checks);

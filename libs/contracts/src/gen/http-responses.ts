@@ -701,7 +701,7 @@ export interface BrokerResponses {
     readonly effectiveRetentionMs?: number;
     /** The estimated part of each limit that the current load needs, the largest first */
     readonly capacity?: ReadonlyArray<{
-      readonly limit: "store" | "log" | "head" | "series" | "cpu";
+      readonly limit: "store" | "log" | "head" | "series" | "cpu" | "disk";
       readonly used: number;
     }>;
     /** Present if --host-retention-ms is shorter than the history retention */
@@ -1131,6 +1131,8 @@ export interface ConfigSyncResponses {
         readonly rawRetentionMs?: number;
         /** Lifetime of packed history, milliseconds */
         readonly historyRetentionMs?: number;
+        /** Lifetime of hourly rollups, milliseconds; at least the longest historyRetentionMs applies */
+        readonly rollupRetentionMs?: number;
         /** Report interval announced to live clients, milliseconds; affects neither agents nor host status */
         readonly intervalMs?: number;
         /** PromQL finds the agent's series under node exporter's names too */
@@ -1191,6 +1193,8 @@ export interface ConfigSyncResponses {
         readonly rawRetentionMs?: number;
         /** Lifetime of packed history, milliseconds */
         readonly historyRetentionMs?: number;
+        /** Lifetime of hourly rollups, milliseconds; at least the longest historyRetentionMs applies */
+        readonly rollupRetentionMs?: number;
         /** Report interval announced to live clients, milliseconds; affects neither agents nor host status */
         readonly intervalMs?: number;
         /** PromQL finds the agent's series under node exporter's names too */
@@ -1959,6 +1963,8 @@ export interface ConfigSyncResponses {
       readonly rawRetentionMs?: number;
       /** Lifetime of packed history, milliseconds */
       readonly historyRetentionMs?: number;
+      /** Lifetime of hourly rollups, milliseconds; at least the longest historyRetentionMs applies */
+      readonly rollupRetentionMs?: number;
       /** Report interval announced to live clients, milliseconds; affects neither agents nor host status */
       readonly intervalMs?: number;
       /** PromQL finds the agent's series under node exporter's names too */
@@ -2025,6 +2031,8 @@ export interface ConfigSyncResponses {
       readonly rawRetentionMs?: number;
       /** Lifetime of packed history, milliseconds */
       readonly historyRetentionMs?: number;
+      /** Lifetime of hourly rollups, milliseconds; at least the longest historyRetentionMs applies */
+      readonly rollupRetentionMs?: number;
       /** Report interval announced to live clients, milliseconds; affects neither agents nor host status */
       readonly intervalMs?: number;
       /** PromQL finds the agent's series under node exporter's names too */

@@ -40,6 +40,8 @@ export interface Fleet {
   readonly seriesPerHost: number;
   readonly everySeconds: number;
   readonly historyDays: number;
+  /** Default: 400. */
+  readonly rollupDays?: number | undefined;
 }
 
 export interface BrokerNeeds {
@@ -52,7 +54,7 @@ export interface BrokerNeeds {
 }
 
 export function estimateBroker(fleet: Fleet): BrokerNeeds {
-  const { kind, hosts, seriesPerHost, everySeconds, historyDays } = fleet;
+  const { kind, hosts, seriesPerHost, everySeconds, historyDays, rollupDays = ROLLUP_DAYS } = fleet;
   const { cpuSeconds, logBytes, historyBytes, rollupDayBytes, seriesBytes } = COSTS[kind];
   const series = hosts * seriesPerHost;
   const samplesPerSecond = series / everySeconds;
@@ -71,7 +73,8 @@ export function estimateBroker(fleet: Fleet): BrokerNeeds {
   return {
     cores: Number((BASE.cores + perSecond(cpuSeconds)).toPrecision(2)),
     memoryBytes: withHeadroom(BASE.memoryBytes + HEAD.overhead * headBytes + series * seriesBytes),
-    diskBytes: storeLimit + 2 * logLimit + Math.ceil(series * ROLLUP_DAYS * rollupDayBytes),
+    diskBytes:
+      storeLimit + 2 * logLimit + Math.ceil(series * Math.max(rollupDays, historyDays) * rollupDayBytes),
     flags: names.flatMap((name) => (limits[name] > DEFAULT_LIMITS[name] ? [name, String(limits[name])] : [])),
   };
 }

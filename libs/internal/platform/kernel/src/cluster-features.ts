@@ -112,6 +112,8 @@ export const FEATURE_VERSIONS = {
 
   /** Raw blocks may have minute blocks, which earlier releases would not delete with them. */
   minuteBlocks: 11,
+  /** The settings may have `rollupRetentionMs`. */
+  rollupRetention: 11,
 } as const;
 
 export type ClusterFeature = keyof typeof FEATURE_VERSIONS;

@@ -12,6 +12,7 @@ export { openRaft } from './hosting/open-raft.ts';
 export type { PartitionHistory } from './hosting/partition-history.ts';
 export { partOf, PartitionHost } from './hosting/partition-host.ts';
 export { Capacity, CAPACITY_LIMITS, type CapacitySources } from './hosting/capacity.ts';
+export { watchDiskNeed } from './hosting/disk-need.ts';
 export type { LogSpace } from './hosting/log-space.ts';
 export { ReadIndex } from './hosting/read-index.ts';
 export { ReplicaSet } from './hosting/replica-set.ts';

@@ -48,6 +48,8 @@ export class SealedHistory {
   readonly arriving = new Set<string>();
   readonly expiredWrites = new ExpiredWrites();
   retention: RetentionPolicies = NO_POLICIES;
+  /** Returns the time before which a shortened retention lets hourly blocks go, in Unix milliseconds. */
+  deletableRollupsMs = async (_nowMs: number): Promise<number> => 0;
   /** Lets another thread open the blocks. */
   addresses: BucketMap = { folders: {} };
   /** By partition. The memory of a replica must return when its partition is dropped. */

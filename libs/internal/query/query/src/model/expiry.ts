@@ -42,6 +42,8 @@ export interface ExpiredRange extends RolledRange {
   readonly retentionMs: number;
   /** The range is no gap: it was imported again under a longer retention, or it follows the host's data. */
   readonly isComplete?: true;
+  /** Only in the first range: a shortened retention may have removed the rollups before this time. */
+  readonly rollupsSince?: number;
 }
 
 /** The ranges in which reports may have expired. No report is left in the first range, which starts at 0. */
@@ -79,6 +81,18 @@ export function expiryOf(host: HostRetention, nowMs: number): Expiry {
     imported.push(resentMs >= period.untilMs ? { ...older, isComplete: true } : older);
   }
   return [{ start: 0, end: (nowMs - longestMs) / 1_000, retentionMs: longestMs }, ...imported, ...shorter];
+}
+
+/** @param sinceMs 0 while rollups have their default retention. */
+export function withRollupsSince(expiry: Expiry, sinceMs: number): Expiry {
+  if (sinceMs === 0) return expiry;
+  const [first, ...rest] = expiry;
+  return [{ ...first, rollupsSince: sinceMs / 1_000 }, ...rest];
+}
+
+/** An hour from this time on that has no rollup had no data. Unix seconds. */
+export function rollupsSince([first]: Expiry, nowMs: number): number {
+  return Math.max(first.rollupsSince ?? 0, ceilHour(nowMs / 1_000 - ROLLUP_SECONDS));
 }
 
 /** The restored part of an expired range is no gap. */

@@ -86,7 +86,7 @@ export class CohortSet {
   }
 
   add({ hostIds, expiry, samplesPerSecond }: Cohort): void {
-    const key = expiry.map(({ end }) => end).join();
+    const key = [expiry[0].rollupsSince, ...expiry.map(({ end }) => end)].join();
     const cohort = this.#byEnds.get(key) ?? { hostIds: [], expiry, samplesPerSecond };
     this.#byEnds.set(key, cohort);
     for (const hostId of hostIds) cohort.hostIds.push(hostId);

@@ -7,6 +7,7 @@ function open(sources: Partial<CapacitySources> = {}) {
   const capacity = new Capacity({
     clock,
     storeNeed: () => undefined,
+    diskNeed: () => undefined,
     log: { bytesMax: 1_000, retainedMs: 100, bytesPerMs: () => 1 },
     head: { bytesMax: 1_000, usage: () => ({ bytes: 300, seconds: 7_800 }) },
     series: () => ({ usedBytes: 10, budgetBytes: 100 }),

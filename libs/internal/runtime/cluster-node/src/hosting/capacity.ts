@@ -2,7 +2,7 @@
 import type { Clock } from '@ringwatch/kernel';
 import { RETAINED_FRACTION } from './log-share.ts';
 
-export const CAPACITY_LIMITS = ['store', 'log', 'head', 'series', 'cpu'] as const;
+export const CAPACITY_LIMITS = ['store', 'log', 'head', 'series', 'cpu', 'disk'] as const;
 
 export interface CapacityUse {
   readonly limit: (typeof CAPACITY_LIMITS)[number];
@@ -14,6 +14,8 @@ export interface CapacitySources {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   /** The part of the embedded store that the configured retention needs. Undefined if it is unknown. */
   readonly storeNeed: () => number | undefined;
+  /** The same for its disk, which also holds the hourly rollups. */
+  readonly diskNeed: () => number | undefined;
   readonly log: { readonly bytesMax: number; readonly retainedMs: number; readonly bytesPerMs: () => number };
   readonly head: {
     readonly bytesMax: number;
@@ -39,7 +41,7 @@ export class Capacity {
 
   /** Returns the limits whose use is known, the most used first. */
   read(): CapacityUse[] {
-    const { storeNeed, log, series } = this.sources;
+    const { storeNeed, diskNeed, log, series } = this.sources;
     const { usedBytes, budgetBytes } = series();
     const needs = {
       store: storeNeed(),
@@ -47,6 +49,7 @@ export class Capacity {
       head: this.#readHead(),
       series: usedBytes / budgetBytes,
       cpu: this.#readCpu(),
+      disk: diskNeed(),
     };
     const uses = CAPACITY_LIMITS.map((limit) => ({ limit, used: needs[limit] ?? NaN }));
     return uses.filter(({ used }) => Number.isFinite(used)).toSorted((a, b) => b.used - a.used);

@@ -22,6 +22,7 @@ import { LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type StorageRouting } from '@ringwatch/partition';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
 import type { RetentionRules } from '@ringwatch/partition/internal';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { SettingsDocuments } from './settings-documents.ts';
 
 export interface Settings {
@@ -55,6 +56,7 @@ export class SettingsHolder {
   #keptMsMin = DEFAULT_RETENTION.historyMs;
   /** Sorted by priority. The first route that matches a host applies. */
   #routes: readonly (Route & { readonly matches: (hostId: string) => boolean })[] = [];
+  #rollupRetentionMs = ROLLUP_RETENTION_MS;
   #retentionRules: RetentionRules = [];
   #areLimitsLifted = false;
   #liftedFutureMs = 0;
@@ -90,6 +92,11 @@ export class SettingsHolder {
       this.#hasAliases ??
       members.every(({ version, isMigrating }) => hasFeature(version, 'aliases') && isMigrating !== true)
     );
+  }
+
+  /** Queries of the raw history read rollups too, so these last at least as long. */
+  get rollupRetentionMs(): number {
+    return this.#rollupRetentionMs;
   }
 
   get haPairs(): BrokerSettings['haPairs'] {
@@ -283,6 +290,10 @@ export class SettingsHolder {
       rawMs: route?.rawRetentionMs ?? settings.rawRetentionMs,
       ...(this.isShared && route?.layout === 'raw' && { isRawOnly: true }),
     }));
+    this.#rollupRetentionMs = Math.max(
+      document.rollupRetentionMs ?? ROLLUP_RETENTION_MS,
+      ...this.#retentionRules.map(({ historyMs }) => historyMs),
+    );
     for (const listener of this.#listeners) listener();
   }
 }

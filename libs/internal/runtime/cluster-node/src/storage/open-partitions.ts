@@ -40,6 +40,7 @@ import { openStores } from './open-stores.ts';
 import { openSwitch } from './open-switch.ts';
 import { partitionSettings } from './partition-settings.ts';
 import { openRetentionHistory } from './retention-file.ts';
+import { RollupRetention } from './rollup-retention.ts';
 import type { StorageOptions } from './storage-options.ts';
 
 export interface OpenedPartitions {
@@ -100,6 +101,9 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
     const { history, ...copying } = openHistory({ store, sealed, membership, ...peering, logger });
     const { storeSwitch, nextStore } = await openSwitch({ ...stores, raft, control, history }, options);
     const retention = await openRetentionHistory({ ...config, settings, clock: guardedClock, logger });
+    const rollups = await RollupRetention.open({ ...config, settings, clock: guardedClock, logger });
+    retention.rollupsSinceMs = (nowMs) => rollups.keptSinceMs(nowMs);
+    blocks.deletableRollupsMs = (nowMs) => rollups.deletableUntilMs(nowMs);
     const host = await PartitionHost.open({
       raft,
       logBytesMax,

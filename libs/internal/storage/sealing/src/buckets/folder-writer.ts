@@ -96,6 +96,10 @@ export class FolderWriter implements CompactedHistory {
     return liveBlocksOf(this.folder);
   }
 
+  deletableRollupsMs(nowMs: number): Promise<number> {
+    return this.context.history.deletableRollupsMs(nowMs);
+  }
+
   nextRank(): number {
     const blocks = this.claim.replica.state.catalogue.folders.flatMap(liveBlocksOf);
     return blocks.reduce((highest, { rank }) => Math.max(highest, rank), FIRST_RANK) + 1;
@@ -168,6 +172,7 @@ export class FolderWriter implements CompactedHistory {
       (block) => expiresAtMs(block) > this.claim.replica.certainMs || this.#retention.isPending(block),
       false,
     );
+    await this.compactor.expireRollups(Math.min(this.clock.nowMs(), this.claim.replica.certainMs));
     await this.#retention.split(this.partition);
     await this.compactor.compact({
       nowMs,

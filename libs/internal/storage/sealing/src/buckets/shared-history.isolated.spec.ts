@@ -5,6 +5,7 @@ import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { HOSTS, HOUR } from '../history-model.suite.ts';
+import { liveBlocksOf } from './folder-blocks.ts';
 import { ReplicaGroup } from './replica-group.suite.ts';
 
 const routeAll = (bucket: string) => ({ '*': bucket });
@@ -55,6 +56,20 @@ test('a leader whose clock and senders are years ahead expires no shared block',
   await addHistory(group);
   expect(group.nodes.flatMap(({ history }) => history.blocksOf(0))).toEqual([]);
   await group.check();
+});
+
+test('a shortened retention removes the hourly blocks of a bucket', async () => {
+  const group = await startGroup();
+  const listResolutions = () =>
+    new Set(group.folders.flatMap(liveBlocksOf).map(({ resolution }) => resolution));
+  const setDeletable = (untilMs: number): void => {
+    for (const { history } of group.nodes) history.deletableRollupsMs = async () => untilMs;
+  };
+  for (const hours of [30 * 24, 1, 1]) await passHours(group, hours);
+  expect(listResolutions()).toEqual(new Set(['hourly']));
+  setDeletable(group.now * 1_000);
+  await passHours(group);
+  expect(listResolutions()).toEqual(new Set());
 });
 
 test('earlier buckets stay readable after a route or a document changes, or is deleted', async () => {

@@ -33,6 +33,7 @@ export type CompactedHistory = Pick<
   | 'hold'
   | 'commit'
   | 'deleteRetired'
+  | 'deletableRollupsMs'
 >;
 
 interface CompactorContext extends Pick<JobContext, 'run' | 'isPaused' | 'onCorrupt'> {
@@ -63,6 +64,22 @@ export class Compactor {
         for (const name of names) await deleteBlock(history.reader.bucket, name);
         await history.commit(partition, { kind: 'remove', names });
       });
+    }
+    await history.deleteRetired();
+  }
+
+  /** Removes the hourly blocks that a shortened retention has ended. Those of raw blocks stay. */
+  async expireRollups(nowMs: number): Promise<void> {
+    const { history } = this.context;
+    const deletableMs = await history.deletableRollupsMs(nowMs);
+    if (deletableMs === 0) return;
+    for (const partition of history.partitions) {
+      const blocks = history.blocksOf(partition);
+      const raw = blocks.filter(({ resolution }) => resolution === 'raw');
+      const untilMs = raw.reduce((oldestMs, { startMs }) => Math.min(oldestMs, startMs), deletableMs);
+      const expired = blocks.filter(({ resolution, endMs }) => resolution === 'hourly' && endMs <= untilMs);
+      const names = expired.map(({ name }) => name);
+      if (names.length > 0) await history.commit(partition, { kind: 'remove', names });
     }
     await history.deleteRetired();
   }

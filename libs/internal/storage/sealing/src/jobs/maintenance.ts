@@ -149,6 +149,7 @@ export class Maintenance {
     await attempt(() =>
       this.#compactor.expire((block) => this.#awaitsLog(block) || this.#retention.isPending(block)),
     );
+    await attempt(() => this.#compactor.expireRollups(history.clock.nowMs()));
     await attempt(() => this.#enforceLimit());
     await attempt(() => this.#retainBlocks('split'));
     await attempt(() => this.#scrubber.scrub());

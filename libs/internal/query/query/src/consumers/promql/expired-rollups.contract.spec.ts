@@ -271,6 +271,46 @@ test('rollups also serve the samples that a full store has evicted', async () =>
   });
 });
 
+test('a shortened retention deletes hourly blocks, and their range is a gap', async () => {
+  const { bench, origin, at, hourly } = await open(undefined, FEW_REPORTS);
+  const { history } = await bench.seal(4);
+  const advanceDays = async (days: number): Promise<void> => {
+    for (const { clock, replica } of bench.benches) {
+      clock.jumpWall(days * 24 * HOUR_MS);
+      await replica.follow();
+      replica.lead();
+    }
+    await bench.settle();
+    await bench.seal(4);
+  };
+  const listResolutions = () =>
+    history.partitions
+      .flatMap((partition) => history.blocksOf(partition))
+      .map(({ resolution }) => resolution);
+  const readCauses = async () => {
+    const { completeness } = await bench.aggregate(origin, 0, 2 * HOUR, {
+      metric: 'load1',
+      stepSeconds: HOUR,
+    });
+    const results = [await bench.query('queue', hourly), await bench.query('load1', hourly)];
+    const gaps = [completeness?.missing ?? [], ...results.map(({ result }) => result.gaps)];
+    return gaps.map((all) => all.some(({ cause }) => cause === 'expired'));
+  };
+  await advanceDays(3);
+  expect(new Set(listResolutions())).toEqual(new Set(['hourly']));
+  expect(await readCauses()).toEqual([false, false, false]);
+
+  history.deletableRollupsMs = async () => at(0);
+  await bench.seal();
+  expect(await readCauses()).toEqual([false, false, false]);
+
+  history.deletableRollupsMs = async () => at(48);
+  bench.retention.rollupsSinceMs = () => at(48);
+  await bench.seal();
+  expect(listResolutions()).toEqual([]);
+  expect(await readCauses()).toEqual([true, true, true]);
+});
+
 test('a recent query reads no rollups', async () => {
   const { bench, at } = await open(undefined, FEW_REPORTS);
   const pages = vi.spyOn(RollupStore.prototype, 'pages');

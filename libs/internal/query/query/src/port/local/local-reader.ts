@@ -2,7 +2,7 @@
 import { Fault, type Clock } from '@ringwatch/kernel';
 import type { Missing } from '@ringwatch/replica';
 import type { ReplicaReader } from '@ringwatch/replica/internal';
-import { expiryOf } from '../../model/expiry.ts';
+import { expiryOf, withRollupsSince } from '../../model/expiry.ts';
 import { Pacer } from '../../runtime/pacer.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../partition-reader.ts';
 import type { HostedPartitions } from '../read-barrier.ts';
@@ -192,7 +192,8 @@ export class LocalReader implements PartitionReader, ReplicaSource {
         const retentionMs = replica.retentionMsOf(hostId);
         const past = this.retention.storedOf(replica, hostId);
         const { firstMs: oldestMs, firstResentMs: resentMs } = samples ?? {};
-        return expiryOf({ firstSeenMs, retentionMs, past, oldestMs, resentMs, newestMs }, nowMs);
+        const expiry = expiryOf({ firstSeenMs, retentionMs, past, oldestMs, resentMs, newestMs }, nowMs);
+        return withRollupsSince(expiry, this.retention.rollupsSinceMs(nowMs));
       },
     });
     // The history of a dropped replica is deleted, which a store read cannot tell from a host without data.

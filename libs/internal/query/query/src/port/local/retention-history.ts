@@ -29,6 +29,8 @@ interface CompletedRestore {
 const EPOCHS_MAX = 50;
 
 export class RetentionHistory {
+  /** Returns the time before which a shortened retention may have removed hourly rollups, or 0. */
+  rollupsSinceMs = (_nowMs: number): number => 0;
   #epochs: readonly RetentionEpoch[];
   readonly #globs = new WeakMap<RetentionRule, (hostId: string) => boolean>();
 

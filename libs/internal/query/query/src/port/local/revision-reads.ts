@@ -68,6 +68,7 @@ async function describeHosts(
   let [count, lastChange, until] = [0, 0, -Infinity];
   const retentionsMs = new Set([ROLLUP_RETENTION_MS]);
   let oldestSumMs = 0;
+  let rollupsSince = 0;
   for (const [i, host] of hosts.entries()) {
     if (i % HOSTS_PER_STEP === 0) await pause();
     if (!scope.has(host.hostId)) continue;
@@ -75,6 +76,7 @@ async function describeHosts(
     lastChange = Math.max(lastChange, state.labelledIndexOf(host));
     const expiry = expiryOf(replica, host, nowMs);
     until = Math.max(until, expiredUntil(expiry));
+    rollupsSince = expiry[0].rollupsSince ?? 0;
     for (const { retentionMs } of expiry) retentionsMs.add(retentionMs);
     oldestSumMs += host.samples?.firstMs ?? 0;
     for (const history of targets.historiesOf(host.hostId))
@@ -85,6 +87,7 @@ async function describeHosts(
   const checks = Array.from(stores.values(), (store) => checkStore(replica, ...store, range));
   // An import of rollups bypasses the log, except for the samples that extend the span of their hosts.
   const rollups = range.start < until ? [replica.rollups.merges, oldestSumMs] : [];
+  if (range.start < rollupsSince) rollups.push(rollupsSince);
   return {
     base: [count, lastChange, addedIds, state.routes.since, refused.count, marks, [...retentionsMs], rollups],
     expiredUntil: until,

@@ -3,7 +3,7 @@ import { MetricSelection, type SummarisedHour } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
 import type { HourSpan, Missing } from '@ringwatch/replica';
 import { HistoryCheck, type ReplicaReader } from '@ringwatch/replica/internal';
-import { expiredUntil, type TimeRange } from '../../model/expiry.ts';
+import { expiredUntil, rollupsSince, type TimeRange } from '../../model/expiry.ts';
 import { DAY_SECONDS, HOUR_SECONDS, ROLLUP_SECONDS } from '../../model/hours.ts';
 import type { HoursPiece, Piece, SummaryBatch, SummaryRequest } from '../summary-batch.ts';
 import { hostsOf, selectedWidth } from './host-reads.ts';
@@ -139,7 +139,8 @@ export function guaranteedHours(
   const now = replica.nowMs / 1_000;
   // The rollup of the last hour may still be due.
   const end = Math.floor(Math.min(request.end, now - HOUR_SECONDS) / HOUR_SECONDS) * HOUR_SECONDS;
-  const start = Math.ceil(Math.max(request.start, now - ROLLUP_SECONDS) / HOUR_SECONDS) * HOUR_SECONDS;
+  const since = rollupsSince(request.expiry, replica.nowMs);
+  const start = Math.ceil(Math.max(request.start, since) / HOUR_SECONDS) * HOUR_SECONDS;
   return start < end ? { start, end } : NO_HOURS;
 }
 

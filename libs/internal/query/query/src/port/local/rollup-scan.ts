@@ -16,6 +16,7 @@ import {
   intersect,
   rolledHours,
   rolledRanges,
+  rollupsSince,
   type Expiry,
   type TimeRange,
 } from '../../model/expiry.ts';
@@ -140,7 +141,7 @@ export class RollupScan {
     const addUncovered = (range: TimeRange): void =>
       uncovered.add(expiredGaps(expiry, intersect(range, request)));
     const addGap = (gap: Missing): void => this.#gaps.add([gap]);
-    addUncovered({ start: 0, end: start });
+    addUncovered({ start: 0, end: Math.max(start, rollupsSince(expiry, this.#nowMs)) });
     addUncovered({ start: Math.min(unrolledFromOf(replica), end), end });
     try {
       if (start < end) yield* read({ host, expiry, expired, start, end, addUncovered, addGap });

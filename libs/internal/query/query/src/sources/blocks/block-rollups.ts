@@ -3,7 +3,7 @@ import { toRollups, toSummaries, type BlockSeries, type LiveBlock } from '@ringw
 import { STATS } from '@ringwatch/metrics';
 import { evictedGap } from '@ringwatch/replica/internal';
 import { DAY_MS, dayStartMs, HOUR_MS, type Rollup } from '@ringwatch/samples/internal';
-import { expiredGaps, intersect, rolledHours, type TimeRange } from '../../model/expiry.ts';
+import { expiredGaps, intersect, rolledHours, rollupsSince, type TimeRange } from '../../model/expiry.ts';
 import { estimateFirstValues, readHour } from '../../model/rolled-series.ts';
 import { beforeFirstRollup, kindOfReported, supportOf, type RollupUse } from '../../model/rollup-request.ts';
 import { createBatch, type Batch } from '../batch.ts';
@@ -93,11 +93,11 @@ async function reportExpiredIn(partition: PartitionBlocks): Promise<void> {
   if (range.start < evictedUntil) context.addGaps([evictedGap(evictedUntil)]);
   const sealed = intersect(range, { start: 0, end: sealedUntil });
   if (request.ignoresExpiry === true || partition.rolledHosts.length === 0) return;
-  const oldest = { start: 0, end: rolledHours([], range, nowMs).start };
   const spans = request.rollups && (await findUnrolled(partition));
   for (const host of partition.rolledHosts) {
     // A host that went silent before the range has no rollups in it.
     if (host.firstMs >= sealed.end * 1_000 || (spans && host.lastMs < sealed.start * 1_000)) continue;
+    const oldest = { start: 0, end: rollupsSince(host.expiry, nowMs) };
     const uncovered = spans === undefined ? [sealed] : [oldest, ...(spans.get(host) ?? [])];
     for (const part of uncovered) context.addGaps(expiredGaps(host.expiry, intersect(part, sealed)));
   }

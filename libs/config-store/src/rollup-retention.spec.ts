@@ -1,0 +1,19 @@
+import { EmbeddedConsul } from '@ringwatch/consul-client';
+import { expect, onTestFinished, test } from 'vitest';
+import { ConfigWriter } from './config-writer.ts';
+import { SourceOfTruth } from './source-of-truth.ts';
+
+test.each([
+  [true, { rollupRetentionMs: '90d', limits: { inflatedBytesMax: '8MiB' } }, 'stored'],
+  [false, { rollupRetentionMs: '90d' }, 'requires cluster version 11'],
+  [true, { rollupRetentionMs: '401d' }, 'rollupRetentionMs'],
+])('in a finalised (%s) cluster, the settings %j give: %s', async (isFinalised, value, outcome) => {
+  const kv = await EmbeddedConsul.open();
+  onTestFinished(() => kv.close());
+  const hasFeature = async (): Promise<boolean> => isFinalised;
+  const alertRules = { check: () => undefined, isFinalised: hasFeature, hasRollupRetention: hasFeature };
+  const writer = new ConfigWriter({ authority: new SourceOfTruth(kv), alertRules });
+  expect(await writer.put('brokers', 'settings', value as object).then(() => 'stored', String)).toContain(
+    outcome,
+  );
+});
