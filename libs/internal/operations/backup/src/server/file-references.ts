@@ -11,11 +11,13 @@ export interface FileReference {
   readonly target: string;
   /** Set if the target names further files. */
   readonly syntax: Syntax | undefined;
+  readonly isFolder: boolean;
   /** The line of its key or list item, from 1. */
   readonly line: number;
 }
 
 const SETTINGS_KEYS = new Set(['receivers', 'prometheus-config']);
+const PATH_VARIABLE = /^RINGWATCH_(.*_FILE|ACCESS|CREDENTIALS_DIR|SESSION_KEYS)$/;
 const LIST_KEYS = new Set(['files', 'templates', 'rule_files', 'scrape_config_files']);
 /** The user chooses the keys below these keys, so a name that ends in `_file` has no meaning there. */
 const FREE_FORM_KEYS = new Set([
@@ -45,10 +47,16 @@ export function findReferences({ path, syntax, content }: ServerFile): FileRefer
     if (kind === 'list' || kind === 'mapping' || !namesFile(syntax, key)) return;
     const written = tree.text(entry, key).trim();
     if (written === '' || byNode.has(entry.node)) return;
-    const isConfiguration = syntax === 'settings' || key === 'scrape_config_files';
+    const isConfiguration = SETTINGS_KEYS.has(key) || key === 'scrape_config_files';
     const target = resolve(dirname(path), written);
     const { line } = entry;
-    byNode.set(entry.node, { written, target, syntax: isConfiguration ? 'configuration' : undefined, line });
+    byNode.set(entry.node, {
+      written,
+      target,
+      syntax: isConfiguration ? 'configuration' : undefined,
+      isFolder: key.endsWith('_DIR'),
+      line,
+    });
   };
   for (const root of tree.roots) visit(root, '', 0);
   return [...byNode.values()].toSorted((a, b) => a.line - b.line);
@@ -87,6 +95,6 @@ function replaceValue(text: string, { line, written, target }: FileReference): s
 }
 
 function namesFile(syntax: Syntax, key: string): boolean {
-  if (syntax === 'settings') return SETTINGS_KEYS.has(key);
+  if (syntax === 'settings') return SETTINGS_KEYS.has(key) || PATH_VARIABLE.test(key);
   return LIST_KEYS.has(key) || (key.endsWith('_file') && !key.endsWith('_log_file'));
 }

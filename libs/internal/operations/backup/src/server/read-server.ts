@@ -21,10 +21,10 @@ export interface ServerCopy extends Server {
   readonly warnings: readonly string[];
 }
 
-const SETTINGS = 'start.yml';
 /** A data folder's other files belong to its processes and its stores, which a restore replaces. */
 const OWN_FILES: readonly (readonly [string, Syntax?])[] = [
-  [SETTINGS, 'settings'],
+  ['start.yml', 'settings'],
+  ['secrets/start.yml', 'settings'],
   ['receivers.yml', 'configuration'],
   ['targets.yml'],
   ['listen.json'],
@@ -50,16 +50,14 @@ export async function readDataFolder(data: string, isListening: boolean): Promis
   const collector = new FileCollector();
   await collector.addFolder(join(data, 'secrets'));
   for (const [name, syntax] of OWN_FILES) await collector.add(join(data, name), syntax);
-  const settings = collector.files.get(join(data, SETTINGS))?.content.toString();
-  const lacksListen = isListening && !/^["']?listen["']? *:/m.test(settings ?? '');
-  const unsaved =
-    `${data} has no ${SETTINGS}, so the backup lacks flags such as --redis and --receivers; ` +
-    'if the server uses any, start it once with --save';
+  // The launcher of release 0.4.0 records no start, and saves no flag.
+  const { unsaved } = readJson<{ unsaved: string[] }>(join(data, 'last-start.json'));
+  const lacking = unsaved?.filter((name) => name !== 'listen').join(', ') ?? 'the flags of ringwatch start';
   return {
-    layout: readLayout(data, lacksListen),
+    layout: readLayout(data, unsaved?.includes('listen') ?? isListening),
     files: [...collector.files.values()],
     gaps: collector.gaps,
-    warnings: settings === undefined ? [unsaved] : [],
+    warnings: lacking === '' ? [] : [`the backup lacks unsaved settings: ${lacking}; start once with --save`],
   };
 }
 
@@ -110,7 +108,8 @@ class FileCollector {
       this.files.set(path, { path, content });
       const references = findReferences(file);
       this.files.set(path, file);
-      for (const reference of references) await this.#addMatches(reference.target, reference.syntax);
+      for (const { target, isFolder, syntax: inner } of references)
+        await (isFolder ? this.addFolder(target) : this.#addMatches(target, inner));
     });
   }
 

@@ -76,8 +76,16 @@ test('the layout has --listen only if the system listens and its settings lack t
     listen,
   });
   expect((await backUp(false)).layout.listen).toBeUndefined();
-  save({ 'old/start.yml': 'listen: "0.0.0.0"\n' });
+  save({ 'old/last-start.json': '{"unsaved": []}' });
   expect((await backUp(true)).layout.listen).toBeUndefined();
+});
+
+test.each([
+  [['listen'], []],
+  [['listen', 'redis', 'receivers'], [expect.stringContaining('unsaved settings: redis, receivers;')]],
+])('the unsaved settings %j give a warning unless the layout has them', async (unsaved, warnings) => {
+  save({ 'old/last-start.json': JSON.stringify({ unsaved }) });
+  expect((await readDataFolder(join(root, 'old'), true)).warnings).toEqual(warnings);
 });
 
 test.each([
@@ -114,6 +122,25 @@ test('a lost receivers file returns with its relative secrets, and the settings 
   expect(read('new/start.yml')).toBe(`receivers: "${root}/new/external${root}/etc/r.yml"\n`);
   expect(read(`new/external${root}/etc/r.yml`)).toBe(receivers);
   expect(read(`new/external${root}/etc/a.url`)).toBe('a');
+});
+
+test('the token file and the credentials that saved variables name return', async () => {
+  const settings = `RINGWATCH_CONSUL_TOKEN_FILE: (secret)\nRINGWATCH_CREDENTIALS_DIR: "${root}/etc/logins"\n`;
+  const secrets = `RINGWATCH_CONSUL_TOKEN_FILE: "${root}/etc/token"\n`;
+  save({
+    'old/start.yml': settings,
+    'old/secrets/start.yml': secrets,
+    'etc/token': 'a',
+    'etc/logins/main': 'b',
+  });
+  const server = await backUp();
+  rmSync(join(root, 'etc'), { recursive: true });
+  await writeServer(server, join(root, 'new'));
+  const external = `new/external${root}/etc`;
+  expect(read('new/start.yml')).toBe(settings.replace('/etc/logins', `/${external}/logins`));
+  expect(read('new/secrets/start.yml')).toBe(secrets.replace('/etc/token', `/${external}/token`));
+  expect(read(`${external}/token`)).toBe('a');
+  expect(read(`${external}/logins/main`)).toBe('b');
 });
 
 test('a path that cannot be changed gets a warning', async () => {

@@ -1,4 +1,5 @@
 /** Writes a server's files into a fresh data folder. It never writes outside that folder. */
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
@@ -66,6 +67,7 @@ function describeExternal(original: string, path: string): string {
 }
 
 async function exists(pattern: string): Promise<boolean> {
+  if (existsSync(pattern)) return true;
   const expansion = await expandFiles([pattern]).catch(() => undefined);
   return expansion?.unmatched.length === 0;
 }
