@@ -13,6 +13,7 @@ const EXEMPT_PROJECTS = new Set([
   'compatibility',
   'e2e',
   'enrolment',
+  'launcher',
   'operator-client',
   'prometheus-import',
   'testing',

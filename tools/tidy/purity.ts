@@ -32,6 +32,7 @@ const KERNEL_SYSTEM = new Set(
     'blank-file.ts',
     'file-lock.ts',
     'process-identity.ts',
+    'reachable-address.ts',
     'polled-files.ts',
     'handshakes.ts',
     'fake.ts',

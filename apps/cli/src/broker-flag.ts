@@ -1,5 +1,5 @@
 /** The default and the repetition of `--broker`. */
-import { standardBrokerPorts } from './launcher/ports.ts';
+import { standardBrokerPorts } from '@ringwatch/launcher';
 
 /** The brokers that `ringwatch start` runs on its standard ports. */
 export const LOCAL_BROKERS = standardBrokerPorts()

@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { writeRunningRecord, type RunningRecord } from '@ringwatch/launcher';
 import { BUILD } from '@ringwatch/service/internal';
 import type { Command } from 'commander';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
-import { writeRunningRecord, type RunningRecord } from './launcher/running-record.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
 import { createProgram } from './program.ts';
 

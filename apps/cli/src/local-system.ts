@@ -1,10 +1,9 @@
 /** Finds the system of `ringwatch start` from its data folder, and makes it the default of a command. */
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { findDistrust, hasCluster, readRunningRecord, type RunningRecord } from '@ringwatch/launcher';
 import { EXIT, Failure } from '@ringwatch/operator-client';
 import type { Command, Option } from 'commander';
-import { hasCluster } from './launcher/data-folder.ts';
-import { findDistrust, readRunningRecord, type RunningRecord } from './launcher/running-record.ts';
 
 /** The options that name a server or a credential. */
 const CONNECTION_OPTIONS = ['broker', 'gateway', 'configSync', 'certificates', 'tokenFile'];

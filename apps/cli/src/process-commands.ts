@@ -1,8 +1,8 @@
 /** The commands that run ringwatch itself: the whole system, or one of its processes. */
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { mainOf, type App } from '@ringwatch/launcher';
 import { escapeWrites } from '@ringwatch/operator-client';
 import { formatExamples } from './help/format-examples.ts';
-import { mainOf, type App } from './launcher/app-bundles.ts';
 
 interface ProcessCommand {
   readonly description: string;

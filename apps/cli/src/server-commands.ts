@@ -2,14 +2,13 @@
 import { realpathSync } from 'node:fs';
 import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
 import { isProcessAlive } from '@ringwatch/kernel/internal/process-identity';
+import { formatUnit, installUnit, planService, type RunningRecord } from '@ringwatch/launcher';
 import { asLines, EXIT, Failure } from '@ringwatch/operator-client';
 import { checkReceiversFile } from '@ringwatch/receivers';
 import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
 import type { Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
 import { syncRuleFiles } from './launcher/prometheus-setup.ts';
-import type { RunningRecord } from './launcher/running-record.ts';
-import { formatUnit, installUnit, planService } from './launcher/systemd-service.ts';
 import { findDataFolder, requireRunningSystem } from './local-system.ts';
 
 /** The commands that use `--data` themselves. */

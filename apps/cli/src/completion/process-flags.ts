@@ -1,6 +1,6 @@
 /** The flags of the commands that parse their own arguments. */
 import { APP_FLAGS } from '@ringwatch/deployment';
-import { START_OPTIONS } from '../launcher/start-flags.ts';
+import { START_OPTIONS } from '@ringwatch/launcher';
 import { SUGGESTIONS } from './suggestions.ts';
 
 interface ProcessFlag {

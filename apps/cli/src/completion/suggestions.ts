@@ -2,7 +2,7 @@
 import { ALL_FAMILIES } from '@ringwatch/config-store';
 import { DEFAULT_ROLES } from '@ringwatch/access/internal';
 import { MEASURES } from '@ringwatch/host-measures';
-import { SERVICES_MODES } from '../launcher/services/services-state.ts';
+import { SERVICES_MODES } from '@ringwatch/launcher';
 
 const FILE_FORMATS = ['ndjson', 'csv', 'parquet'];
 const DOCUMENT_VERBS = ['get', 'set', 'unset', 'put', 'delete', 'history', 'rollback'];

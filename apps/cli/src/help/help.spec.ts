@@ -1,8 +1,8 @@
 import { tmpdir } from 'node:os';
+import { parseStartOptions } from '@ringwatch/launcher';
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { ringwatch } from '../command-line.suite.ts';
-import { parseStartOptions } from '../launcher/start-options.ts';
 import { createProgram } from '../program.ts';
 import { COMMAND_GROUPS } from './command-groups.ts';
 import { listCommands, pathOf } from './command-tree.ts';

@@ -9,42 +9,45 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { toFault } from '@ringwatch/kernel';
 import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
+import {
+  announce,
+  awaitLeaders,
+  checkServers,
+  createWatchedFiles,
+  describeConversion,
+  describeRunningSystem,
+  describeTakenSettings,
+  folderRefusal,
+  getJson,
+  hasCluster,
+  hasReceivers,
+  inheritedVariables,
+  mainOf,
+  migrationRefusal,
+  parseStartOptions,
+  planSystem,
+  prepareSystem,
+  readListenRecord,
+  readsEmbedded,
+  receiversFileIn,
+  recordListeners,
+  recordSingle,
+  recordStart,
+  Supervisor,
+  targetsFileIn,
+  type GetJson,
+  type StartOptions,
+} from '@ringwatch/launcher';
 import { EXIT } from '@ringwatch/operator-client';
 import { checkReceiversFile } from '@ringwatch/receivers';
-import { describeBuild, releaseMemory, unknownVariableWarnings } from '@ringwatch/service/internal';
+import {
+  describeBuild,
+  readMemoryLimit,
+  releaseMemory,
+  unknownVariableWarnings,
+} from '@ringwatch/service/internal';
 import { readSkipVariable } from '../skip-variable.ts';
-import { announce, type RunningSystem } from './announce.ts';
-import { mainOf } from './app-bundles.ts';
-import { awaitLeaders } from './await-leaders.ts';
-import { checkServers } from './check-servers.ts';
-import {
-  describeRunningSystem,
-  folderRefusal,
-  hasCluster,
-  migrationRefusal,
-  readsEmbedded,
-} from './data-folder.ts';
-import { Endpoints } from './endpoints.ts';
-import {
-  describeClosedListeners,
-  readListenRecord,
-  writeListenRecord,
-  type ListenRecord,
-} from './listen/listen-record.ts';
-import { describeMovedAddress } from './listen/listen-summary.ts';
-import { getJson, type GetJson } from './local-json.ts';
-import { choosePorts, isExposed } from './ports.ts';
-import { recordStart } from './record-start.ts';
-import { LocalServices } from './services/local-services.ts';
-import { findServicePrograms } from './services/service-programs.ts';
-import { describeConversion } from './services/services-option.ts';
-import { describeTakenSettings } from './settings/save-settings.ts';
-import { recordSingle } from './single-marker.ts';
 import { shareProcess } from './single-plan.ts';
-import { parseStartOptions, type StartOptions } from './start-options.ts';
-import { Supervisor } from './supervisor.ts';
-import { hasReceivers, inheritedVariables, planSystem } from './system-plan.ts';
-import { createWatchedFiles, receiversFileIn, targetsFileIn } from './watched-files.ts';
 
 export interface Invocation {
   /** How the user started the launcher, for the usage text. */
@@ -77,13 +80,14 @@ export async function launch(invocation: Invocation): Promise<void> {
   const conversion = describeConversion(given.data, given.services);
   const before = readListenRecord(given.data);
   const isNewlySecured = before === undefined && hasCluster(given.data);
-  const system = await prepareSystem(given, bundle, before).catch((error: unknown) =>
+  const programs = { bundle, searchPath: process.env['PATH'] ?? '' };
+  const system = await prepareSystem(given, programs, before).catch((error: unknown) =>
     fail(EXIT.unavailable, describeRunningSystem(given.data) ?? toFault(error).detail),
   );
   const { options, endpoints, services, secured, warnings } = system;
   const { data } = options;
   const preload = ['--import', new URL('launcher-watch.js', bundle).href];
-  const plan = planSystem(options, endpoints, process.env, secured);
+  const plan = planSystem(options, endpoints, { env: process.env, memoryBytes: readMemoryLimit() }, secured);
   const inherited = inheritedVariables(process.env, (secured ?? before) !== undefined);
   const supervisor = new Supervisor(
     options.single ? shareProcess(plan, process.env, !(await isBlankFile(targetsFileIn(data)))) : plan,
@@ -153,56 +157,6 @@ async function requireFiles({ receivers, data }: StartOptions): Promise<void> {
 
 async function requireReceivers(path: string): Promise<void> {
   await checkReceiversFile(path).catch((error: unknown) => fail(EXIT.usage, toFault(error).detail));
-}
-
-interface PreparedSystem extends Pick<RunningSystem, 'options' | 'endpoints' | 'services' | 'secured'> {
-  readonly warnings: readonly string[];
-}
-
-/** Chooses the ports, creates the secrets of `--listen`, and starts the servers of `--with-services`. */
-async function prepareSystem(
-  given: StartOptions,
-  bundle: URL,
-  before: ListenRecord | undefined,
-): Promise<PreparedSystem> {
-  const { data, portBase, brokers, listen } = given;
-  const services =
-    given.services === undefined
-      ? undefined
-      : await LocalServices.open(
-          data,
-          given.services,
-          await findServicePrograms(bundle, process.env['PATH'] ?? ''),
-        );
-  const exposure = listen && { address: listen.address, known: before?.ports ?? {} };
-  const endpoints = new Endpoints(
-    await choosePorts(portBase, brokers, services?.standardPorts, exposure),
-    listen,
-  );
-  const secured =
-    listen &&
-    new (await import('./listen/secured-system.ts')).SecuredSystem({ data, brokers, listen, endpoints });
-  // New certificates would break a system that already runs on this folder.
-  const running = secured && describeRunningSystem(data);
-  if (running !== undefined) throw new Error(running);
-  const warnings = (await secured?.prepare(mainOf(fileURLToPath(bundle), 'agent'))) ?? [];
-  const urls = await services?.start(endpoints.ports);
-  return { options: { ...given, ...urls }, endpoints, services, secured, warnings };
-}
-
-/** Saves the addresses that agents use. @returns a warning if enrolled agents may not reach them. */
-async function recordListeners(
-  data: string,
-  { listen, ports }: Endpoints,
-  before: ListenRecord | undefined,
-): Promise<string | undefined> {
-  if (listen === undefined) return before && describeClosedListeners(before);
-  const record = {
-    ...listen,
-    ports: Object.fromEntries(Object.entries(ports).filter(([name]) => isExposed(name))),
-  };
-  await writeListenRecord(data, record);
-  return describeMovedAddress(before, record);
 }
 
 function fail(code: number, message: string): never {

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { type StartOptions } from '@ringwatch/launcher';
 import { asLines, type GlobalFlags } from '@ringwatch/operator-client';
 import {
   checkAccepted,
@@ -13,7 +14,6 @@ import { readValidFiles, syncRules } from '../rules/import-rules.ts';
 import { listRuleFiles } from '../rules/listed-files.ts';
 import { listMatcherWarnings } from '../rules/outdated-matchers.ts';
 import { readSkipVariable } from '../skip-variable.ts';
-import type { StartOptions } from './start-options.ts';
 
 /** A new config-sync may not know the cluster's version yet. */
 const SYNC = { attempts: 10, delayMs: 1_000 };

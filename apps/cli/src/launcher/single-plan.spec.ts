@@ -1,12 +1,15 @@
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import {
+  Endpoints,
+  parseStartOptions,
+  planSystem,
+  recordSingle,
+  type StartOptions,
+} from '@ringwatch/launcher';
 import { expect, test } from 'vitest';
-import { recordSingle } from './single-marker.ts';
 import { shareProcess } from './single-plan.ts';
-import { Endpoints } from './endpoints.ts';
-import { parseStartOptions, type StartOptions } from './start-options.ts';
-import { planSystem } from './system-plan.ts';
 
 function createFolder(...folders: string[]) {
   const data = mkdtempSync(join(tmpdir(), 'ringwatch-single-'));
@@ -44,13 +47,16 @@ test.each([
   { flags: ['--prometheus-config', 'prometheus.yml'], env: {}, apps: ['single', 'agent'] },
   { flags: [], env: { RINGWATCH_SCRAPE_CONSUL_TAG: 'metrics' }, apps: ['single', 'agent'] },
 ])('only an agent with targets has its own process: $flags $env', ({ flags, env, apps }) => {
-  const plan = planSystem(parse(createFolder(), '--single', ...flags), new Endpoints({}), env);
+  const plan = planSystem(parse(createFolder(), '--single', ...flags), new Endpoints({}), {
+    env,
+    memoryBytes: 0,
+  });
   expect(shareProcess(plan, env).map(({ app }) => app)).toEqual(apps);
 });
 
 test('a password reaches the shared process in a variable, not in an argument', () => {
   const options = parse(createFolder(), '--single', '--redis', 'redis://:hunter2@localhost:6379');
-  const [shared] = shareProcess(planSystem(options, new Endpoints({}), {}), {});
+  const [shared] = shareProcess(planSystem(options, new Endpoints({}), { env: {}, memoryBytes: 0 }), {});
   expect(shared?.args).toEqual([]);
   expect(JSON.stringify(shared?.variables)).toContain('hunter2');
 });

@@ -1,9 +1,9 @@
 /** The flag `--gateway` of the commands that query a gateway. */
+import { standardBrokerPorts } from '@ringwatch/launcher';
 import { BrokerApi, EXIT, Failure, type GlobalFlags } from '@ringwatch/operator-client';
 import { Option } from 'commander';
 import { LOCAL_BROKERS } from '../broker-flag.ts';
 import type { CommandContext } from '../command-context.ts';
-import { standardBrokerPorts } from '../launcher/ports.ts';
 
 export interface GatewayFlags extends GlobalFlags {
   readonly gateway?: string;

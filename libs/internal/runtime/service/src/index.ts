@@ -51,7 +51,7 @@ export { Lifecycle, STAGES, type LifecycleOptions, type Stage } from './lifecycl
 export { consulLoginOf, type ConsulLogin } from './consul-login.ts';
 export { healthOf, registrationOf } from './registration.ts';
 export { formatHostPort, isLoopback } from '@ringwatch/kernel/internal/address';
-export { reachableAddress } from './reachable-address.ts';
+export { reachableAddress } from '@ringwatch/kernel/internal/reachable-address';
 export { Readiness, type Check, type CheckState, type ReadinessReport } from './readiness.ts';
 export { Metrics, LATENCY_BUCKETS_SECONDS, type MetricsOptions } from './metrics.ts';
 export {

@@ -2,7 +2,7 @@
 import { lookup } from 'node:dns/promises';
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { stripBrackets } from '@ringwatch/kernel/internal/address';
-import { listOwnAddresses } from './reachable-address.ts';
+import { listOwnAddresses } from '@ringwatch/kernel/internal/reachable-address';
 
 const LOOKUP_RETRY_MS = 1_000;
 const LOOKUPS_PER_WARNING = 30;

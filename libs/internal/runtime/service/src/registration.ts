@@ -1,7 +1,7 @@
 /** Service registration for Consul, typed structurally so that this package needs no Consul client. */
 import { hostname } from 'node:os';
 import type { ConsulLogin } from './consul-login.ts';
-import { reachableAddress } from './reachable-address.ts';
+import { reachableAddress } from '@ringwatch/kernel/internal/reachable-address';
 import type { Readiness } from './readiness.ts';
 
 interface Health {

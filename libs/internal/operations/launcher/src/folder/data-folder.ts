@@ -1,0 +1,124 @@
+/** The folder of all data and logs. It is created and tested before any app starts. */
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { toFault } from '@ringwatch/kernel';
+import { acquireFileLock } from '@ringwatch/kernel/system';
+import { inspectLegacyFolder } from '@ringwatch/migration';
+import { brokerNames } from '../ports.ts';
+
+/** The CLI trusts only a folder that nobody else can write, whatever the umask is. */
+const FOLDER_MODE = 0o755;
+
+const CAUSES: Readonly<Record<string, string>> = {
+  EACCES: 'permission denied',
+  EPERM: 'operation not permitted',
+  EROFS: 'it is on a read-only file system',
+  ENOSPC: 'the disk is full',
+  ENOENT: 'it cannot be made there',
+  ENOTDIR: 'a part of the path is a file',
+  EEXIST: 'it is a file',
+};
+
+/** Creates `folder` and writes a file in it. @returns the cause of a failure, or undefined. */
+export function folderRefusal(folder: string): string | undefined {
+  try {
+    makeFolder(folder);
+    const probe = join(folder, `.probe-${process.pid}`);
+    writeFileSync(probe, '');
+    rmSync(probe);
+    return undefined;
+  } catch (error) {
+    const { code = '', message } = error as NodeJS.ErrnoException;
+    return CAUSES[code] ?? message;
+  }
+}
+
+/**
+ * Verifies the data of release 529322a, which ran one broker. The broker would refuse it too, but only after
+ * the other apps have written to `folder`. @returns the cause of a refusal, or undefined.
+ */
+export async function migrationRefusal(folder: string): Promise<string | undefined> {
+  const broker = join(folder, 'broker');
+  if (!['log', 'snapshot'].some((name) => existsSync(join(broker, name)))) return undefined;
+  return inspectLegacyFolder(broker).then(
+    () => undefined,
+    (error: unknown) => toFault(error).detail,
+  );
+}
+
+/** @param detail the detail of the fault `store_locked`. */
+export function describeLockedFolder(folder: string, detail: string): string {
+  const holder = /process \d+$/.exec(detail)?.[0] ?? 'another process';
+  return `${folder} is in use by ${holder}. Stop that process, or choose another folder with --data DIR.`;
+}
+
+/** Returns the message for a folder on which another system runs, or undefined. */
+export function describeRunningSystem(folder: string): string | undefined {
+  if (!existsSync(join(folder, 'agent'))) return undefined;
+  try {
+    const unlock = acquireFileLock(join(folder, 'agent', 'lock'));
+    unlock();
+    return undefined;
+  } catch (error) {
+    const { reason, detail } = toFault(error);
+    return reason === 'store_locked' ? describeLockedFolder(folder, detail) : undefined;
+  }
+}
+
+/** Counts the brokers that have data in `folder`. A majority of them must run. */
+export function brokersIn(folder: string, max: number): number {
+  return brokerNames(max).filter((name) => existsSync(join(folder, name))).length;
+}
+
+/** False for a new folder, and for the folder of release 529322a, which had no choice of broker count. */
+export function hasCluster(folder: string): boolean {
+  return existsSync(join(folder, 'broker', 'raft'));
+}
+
+/** Returns whether the brokers read all history from Redis. */
+export function readsFromRedis(folder: string): boolean {
+  const { phase = 'both' } = readBrokerFile(folder, 'store.json') ?? {};
+  return phase !== 'both';
+}
+
+/** Returns whether the brokers read their history from the embedded store. */
+export function readsEmbedded(folder: string): boolean {
+  return existsSync(join(folder, 'broker', 'store', 'data.mdb')) && !readsFromRedis(folder);
+}
+
+export function readClusterId(folder: string): string | undefined {
+  return readBrokerFile(folder, 'cluster.json')?.founding?.clusterId;
+}
+
+interface BrokerFile {
+  readonly phase?: string;
+  readonly founding?: { readonly clusterId?: string };
+}
+
+/** The broker itself reports a corrupt file. */
+function readBrokerFile(folder: string, name: string): BrokerFile | undefined {
+  try {
+    return JSON.parse(readFileSync(join(folder, 'broker', name), 'utf8')) as BrokerFile;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Node's recursive mkdir loops for ever where the kernel refuses new folders, as in /proc. */
+function makeFolder(folder: string): void {
+  try {
+    mkdirSync(folder, FOLDER_MODE);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'EEXIST') {
+      if (!statSync(folder).isDirectory()) throw error;
+    } else if (code === 'ENOENT' && !isFolder(dirname(folder))) {
+      makeFolder(dirname(folder));
+      mkdirSync(folder, FOLDER_MODE);
+    } else throw error;
+  }
+}
+
+function isFolder(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+}

@@ -1,0 +1,34 @@
+export { Endpoints } from './endpoints.ts';
+export {
+  describeRunningSystem,
+  folderRefusal,
+  hasCluster,
+  migrationRefusal,
+  readsEmbedded,
+} from './folder/data-folder.ts';
+export { recordStart } from './folder/record-start.ts';
+export {
+  findDistrust,
+  readRunningRecord,
+  writeRunningRecord,
+  type RunningRecord,
+} from './folder/running-record.ts';
+export { recordSingle } from './folder/single-marker.ts';
+export { createWatchedFiles, receiversFileIn, targetsFileIn } from './folder/watched-files.ts';
+export { readListenRecord } from './listen/listen-record.ts';
+export { getJson, type GetJson } from './local-json.ts';
+export { standardBrokerPorts } from './ports.ts';
+export { prepareSystem, recordListeners } from './prepare-system.ts';
+export { mainOf, type App } from './processes/app-bundles.ts';
+export { FIRST_LOG_FD } from './processes/app-process.ts';
+export { awaitLeaders } from './processes/await-leaders.ts';
+export { Supervisor } from './processes/supervisor.ts';
+export { hasReceivers, inheritedVariables, planSystem, type PlannedApp } from './processes/system-plan.ts';
+export { checkServers } from './servers/check-servers.ts';
+export { describeConversion } from './services/services-option.ts';
+export { SERVICES_MODES } from './services/services-state.ts';
+export { describeTakenSettings } from './settings/save-settings.ts';
+export { START_OPTIONS } from './start-flags.ts';
+export { parseStartOptions, type StartOptions } from './start-options.ts';
+export { announce } from './summary/announce.ts';
+export { formatUnit, installUnit, planService } from './systemd-service.ts';

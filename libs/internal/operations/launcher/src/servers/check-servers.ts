@@ -1,0 +1,106 @@
+/**
+ * Decides whether a system may start on the Redis and the Consul that it is given.
+ *
+ * 1. A server that the folder has used may be down. Any other server must respond, and every server that
+ *    responds must accept the credentials.
+ * 2. A new folder refuses a Redis database that a running system writes.
+ * 3. A Redis at another address must have the folder's history.
+ */
+import { consulSecretsOf } from './consul-probe.ts';
+import { hasCluster, readClusterId, readsFromRedis } from '../folder/data-folder.ts';
+import { readLastStart, type LastStart } from '../folder/last-start.ts';
+import { probeServer } from './server-probe.ts';
+import { toAddress, withoutSecrets, type ServerKind } from './server-urls.ts';
+import { ranOnExternalServers } from '../services/services-option.ts';
+import type { StartOptions } from '../start-options.ts';
+
+interface Server {
+  readonly kind: ServerKind;
+  readonly url: string | undefined;
+  readonly flag: string;
+  /** The result of omitting the flag. */
+  readonly alternative: string;
+  /** The state of the system while the server is down. */
+  readonly outage: string;
+}
+
+/** @returns a warning for each server that is down. @throws an error with the remedy. */
+export async function checkServers(options: StartOptions, env: NodeJS.ProcessEnv): Promise<string[]> {
+  const { data, taken = [] } = options;
+  const last = readLastStart(data);
+  const check = async ({ kind, url, flag, alternative, outage }: Server): Promise<string[]> => {
+    if (url === undefined) return [];
+    const { refusal, isTransient } = await probeServer(kind, url, consulSecretsOf(env));
+    if (refusal === undefined) return [];
+    const problem = `${kind} at ${withoutSecrets(url)} ${refusal}`.replace(/\.$/, '');
+    const isKnown = wasUsed(url, data, last);
+    if (isTransient && isKnown) return [`${problem}. Until it returns, ${outage}`];
+    const hidesData = isKnown || (flag === 'redis' && readsFromRedis(data));
+    const omit = taken.includes(flag) ? `give --unset ${flag}` : `omit --${flag}`;
+    throw new Error(`${problem}. Fix that${hidesData ? '' : `, or ${omit} ${alternative}`}.`);
+  };
+  const outcomes = await Promise.allSettled(listServers(options).map(check));
+  const warnings = outcomes.flatMap((outcome) => {
+    if (outcome.status === 'rejected') throw outcome.reason;
+    return outcome.value;
+  });
+  await checkKeySpace(options, last);
+  return warnings;
+}
+
+function listServers({ redis, configRedis, consul }: StartOptions): Server[] {
+  const alternative = 'to use the embedded store';
+  return [
+    {
+      kind: 'Redis',
+      url: redis,
+      flag: 'redis',
+      alternative,
+      outage: 'the brokers keep new data in their logs, and queries mark older history as unreachable',
+    },
+    {
+      kind: 'Redis',
+      url: configRedis,
+      flag: 'config-redis-url',
+      alternative: '(RINGWATCH_CONFIG_REDIS_URL)',
+      outage: 'the configuration has no fast copy',
+    },
+    {
+      kind: 'Consul',
+      url: consul,
+      flag: 'consul',
+      alternative,
+      outage: 'the last configuration stays in force and cannot be changed, and dashboards are unavailable',
+    },
+  ];
+}
+
+function wasUsed(url: string, data: string, last: LastStart | undefined): boolean {
+  // Release 0.4.0 recorded no addresses.
+  if (last === undefined) return ranOnExternalServers(data);
+  return [last.redis, last.configRedis, last.consul].includes(toAddress(url));
+}
+
+/** Invariants 2 and 3. The client of Redis is loaded only for them, because it would stay in memory. */
+async function checkKeySpace(options: StartOptions, last: LastStart | undefined): Promise<void> {
+  const { redis, data, replacesRedis = false } = options;
+  if (redis === undefined) return;
+  const address = toAddress(redis);
+  if (!hasCluster(data)) {
+    const { hasRunningWriter } = await import('./key-space.ts');
+    if (!(await hasRunningWriter(redis))) return;
+    throw new Error(
+      `cannot start a new system on ${address}: another ringwatch system is writing that database, and ` +
+        'their hosts would mix. Use another database, as in redis://HOST:PORT/1, or another server. ' +
+        'To replace that system, stop it first.',
+    );
+  }
+  if (replacesRedis || (last?.redis ?? address) === address || !readsFromRedis(data)) return;
+  const { hasWritten } = await import('./key-space.ts');
+  if (await hasWritten(redis, readClusterId(data))) return;
+  throw new Error(
+    `cannot start on ${address}: it lacks the history of ${data}, which last used ${last?.redis}. ` +
+      'Give that Redis with --redis URL --save. If it is lost, add --replace-redis to continue without ' +
+      'its history.',
+  );
+}
