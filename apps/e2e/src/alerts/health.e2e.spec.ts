@@ -129,6 +129,13 @@ test('the page says where the configuration was', PAGE_TEST, async () => {
     .toMatch(new RegExp(`was in Consul at ${consul.url}[^]*Warning: Consul omitted`));
 });
 
+test('a start with --consul ends the warning', { tags: ['full'] }, async () => {
+  await start(`--consul=${consul.url}`);
+  await expect.poll(strictHealth, WAIT).toEqual(WELL);
+  expect((await cli('rules', 'list')).output).toContain('Queue');
+  await start();
+});
+
 test('the commands of the warning make the embedded store the source of truth', async () => {
   expect(await cli('config', 'refill', '--yes')).toMatchObject({ code: 0 });
   expect(await cli('config', 'merge', '--dismiss')).toMatchObject({ code: 0 });

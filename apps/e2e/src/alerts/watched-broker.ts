@@ -52,7 +52,8 @@ export class WatchedBroker {
   }
 
   async startApp(app: string, ...flags: readonly string[]): Promise<ChildApp> {
-    const args = ['--http-port=0', `--data-dir=${join(this.folder, app)}`, ...flags];
+    const port = flags.some((flag) => flag.startsWith('--http-port')) ? [] : ['--http-port=0'];
+    const args = [...port, `--data-dir=${join(this.folder, app)}`, ...flags];
     const child = await ChildApp.start({ main: appMain(app), args });
     this.onClose(() => child.kill());
     return child;
