@@ -268,6 +268,8 @@ describe('the Add page', { tags: ['chromium'] }, () => {
 });
 
 test('after --save, a start without the flags stays secured, and names its settings', async () => {
+  // The Add page's test leaves an invalid file.
+  rmSync(join(data, 'receivers.yml'));
   await start('--listen', ADDRESS, '--webhook-url', 'http://127.0.0.1:9/hush', '--save');
   const { url } = system;
   await start();
