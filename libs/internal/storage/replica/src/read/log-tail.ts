@@ -6,6 +6,7 @@ import { Block, encodeBlock, justAfter, type Schema } from '@ringwatch/metrics';
 import type { HostRecord, ReportLocation } from '@ringwatch/partition';
 import { ReportMasks } from '../deletion/mask-log.ts';
 import { blockIn, type RetainedEntry } from '../log/retained-log.ts';
+import { mayInterleave } from './earlier-history.ts';
 import { isReadable } from './history-check.ts';
 import { RowRank } from './row-runs.ts';
 import type { Scan } from './scan.ts';
@@ -75,6 +76,8 @@ export class LogTail<Host extends TailHost, Rows extends TailRows> {
     const flushed = histories.length === all.length ? locallyFlushed(histories, start) : 0;
     const rows = this.rowsOf(host);
     let inStoreUntil = state.retainedAfter(hostId);
+    const { firstSeenMs = 0 } = state.hosts.get(hostId) ?? {};
+    if (mayInterleave(inStoreUntil * 1_000, firstSeenMs)) inStoreUntil = firstSeenMs / 1_000;
     const want = (locations: readonly ReportLocation[], rank: RowRank): void => {
       for (const { timestamp, index, at } of locations) {
         if (index <= flushed) inStoreUntil = Math.max(inStoreUntil, timestamp);

@@ -66,6 +66,15 @@ describe('queries', () => {
     expect([answer.reports.length, answer.missing]).toEqual([1, []]);
   });
 
+  test("find a former log's reports between restored and new ones", async () => {
+    const bench = newBench();
+    const now = bench.now;
+    bench.target.written.push(report('a', now - 100));
+    await bench.submit(report('a', now - 200), report('a', now));
+    const { reports } = await bench.replica.reader.query.range('a', now - 300, now + 1, 10);
+    expect(reports.map(({ timestamp }) => now - timestamp)).toEqual([200, 100, 0]);
+  });
+
   test('find the newest trimmed report at its exact timestamp', async () => {
     const bench = newBench();
     const old = bench.now;

@@ -11,12 +11,10 @@ import { firstMsFrom } from '@ringwatch/samples/internal';
 import { gatherUndeleted, type LoggedGroup } from '../deletion/mask-log.ts';
 import { gone, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
 import type { GroupLocation } from '../log/sample-index.ts';
+import { mayInterleave } from './earlier-history.ts';
 import { isReadable } from './history-check.ts';
 import { locallyFlushed } from './log-tail.ts';
 import type { History } from '../target.ts';
-
-/** The first samples of a new host usually reach the log within this time. */
-const SENDER_DELAY_MS = 60_000;
 
 export interface SampleSources {
   readonly state: PartitionState;
@@ -141,11 +139,8 @@ export class SampleTail {
   }
 }
 
-/**
- * The store may have samples from before the host's record was created, up to this time. They precede the
- * host's first sample, unless the record was restored from the store's oldest sample after the log was lost.
- */
+/** The store may have samples from before the host's record was created, up to this time. */
 function earlierUntilMs({ samples, firstSeenMs }: HostRecord): number {
   const firstMs = samples?.firstMs ?? Infinity;
-  return firstMs < firstSeenMs - SENDER_DELAY_MS ? firstSeenMs : Math.min(firstMs, firstSeenMs);
+  return mayInterleave(firstMs, firstSeenMs) ? firstSeenMs : Math.min(firstMs, firstSeenMs);
 }
