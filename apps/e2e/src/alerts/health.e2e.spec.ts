@@ -110,7 +110,7 @@ test('the page and an alert name the loss', PAGE_TEST, async () => {
 });
 
 test('the remedy ends the problem', async () => {
-  expect(await cli('config', 'refill', '--yes')).toMatchObject({ code: 0 });
+  expect(await cli('config', 'refill', '--yes')).toEqual(exits(0, /Queue/));
   await expect.poll(strictHealth, WAIT).toEqual(WELL);
 });
 

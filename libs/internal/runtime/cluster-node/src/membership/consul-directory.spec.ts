@@ -165,7 +165,8 @@ test('a restarted broker knows its peers before Consul responds', async () => {
 test('without a registration, a cluster of Consul is never named as config-sync', async () => {
   const format = (host: string, port: number) => `${host}:${port}`;
   const lastKnown = [{ url: 'http://sync:7201' }];
-  expect(await open().findConfigSync(format, lastKnown)).toBe(new URL(served.url).host);
+  expect(await open().findConfigSync(format)).toBe(new URL(served.url).host);
+  expect(await open().findConfigSync(format, lastKnown)).toBe('sync:7201');
   const health = () => ({ status: 'critical', output: 'starting' }) as const;
   const consul = { url: `${served.url},http://127.0.0.1:1` };
   const directory = new ConsulDirectory({ consul, health, logger: new MemoryLogger() });

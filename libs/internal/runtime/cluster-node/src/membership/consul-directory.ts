@@ -147,8 +147,7 @@ export class ConsulDirectory {
   /**
    * Returns the `host:port` of a registered config-sync. With a single Consul address, it falls back to that
    * address, which is correct when config-sync embeds Consul.
-   * @param lastKnown the instances to use while Consul fails, or a cluster of Consul has lost the
-   * registration.
+   * @param lastKnown the instances to use while Consul fails, or has lost the registration.
    */
   async findConfigSync(
     formatHostPort: (host: string, port: number) => string,
@@ -161,8 +160,7 @@ export class ConsulDirectory {
     if (instance !== undefined) return formatHostPort(instance.address, instance.port);
     const consulUrl = this.options.consul.url;
     const mayBeEmbedded = !consulUrl.includes(',');
-    const known = found === undefined || !mayBeEmbedded ? lastKnown[0] : undefined;
-    const url = known?.url ?? (mayBeEmbedded ? consulUrl : '');
+    const url = lastKnown[0]?.url ?? (mayBeEmbedded ? consulUrl : '');
     return URL.canParse(url) ? new URL(url).host : undefined;
   }
 
