@@ -52,6 +52,9 @@ if (foreground !== undefined) {
   // The agent runs in this process, so that signals and the exit code are its own.
   Reflect.deleteProperty(process.env, 'RINGWATCH_JOIN_TOKEN');
   Reflect.deleteProperty(process.env, 'RINGWATCH_JOIN_DOWNLOAD');
+  // A shell on the server may have the operator's credentials, which would override those of the agent.
+  Reflect.deleteProperty(process.env, 'RINGWATCH_CERTIFICATES');
+  Reflect.deleteProperty(process.env, 'RINGWATCH_TOKEN_FILE');
   process.argv.splice(1, Infinity, ...foreground);
   await import(pathToFileURL(foreground[0]).href);
 }

@@ -107,8 +107,18 @@ async function restore(folder: string, flags: RestoreFlags, { api }: CommandCont
   const target: RestoreTarget =
     flags.serverFiles === true
       ? { kind: 'folder', data: flags.data ?? DATA_DEFAULT, launcher }
-      : { kind: 'system', broker: api() };
+      : { kind: 'system', broker: connectForRestore(api) };
   return restoreFrom(folder, target, { ...flags, rate, log });
+}
+
+/** The credentials of a lost server are gone with its folder. */
+function connectForRestore(api: CommandContext['api']): ReturnType<CommandContext['api']> {
+  try {
+    return api();
+  } catch (error) {
+    if (error instanceof Failure) error.message += '; to replace a lost server, add --server-files';
+    throw error;
+  }
 }
 
 function configSyncOption(): Option {

@@ -1,7 +1,13 @@
 /** Finds the system of `ringwatch start` from its data folder, and makes it the default of a command. */
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { findDistrust, hasCluster, readRunningRecord, type RunningRecord } from '@ringwatch/launcher';
+import {
+  findDistrust,
+  hasCluster,
+  readRunningRecord,
+  readSettings,
+  type RunningRecord,
+} from '@ringwatch/launcher';
 import { EXIT, Failure } from '@ringwatch/operator-client';
 import type { Command, Option } from 'commander';
 
@@ -54,6 +60,7 @@ export function useLocalSystem(program: Command, command: Command): string | und
   try {
     applyRecord(requireRunningSystem(data), program, command);
     program.setOptionValue('data', data);
+    applySavedRedis(data as string, command);
     return undefined;
   } catch (error) {
     if (given !== undefined) throw error;
@@ -75,6 +82,14 @@ function applyRecord(record: RunningRecord, program: Command, command: Command):
       owner.setOptionValueWithSource(name, name === 'gateway' ? parse(option, gateway) : value, 'config');
     }
   }
+}
+
+/** The commands that inspect Redis need its URL, which may have a password. */
+function applySavedRedis(data: string, command: Command): void {
+  const option = command.options.find(({ envVar }) => envVar === 'RINGWATCH_REDIS_URL');
+  if (option === undefined || isGiven(command, option)) return;
+  const { redis } = readSettings(data, (name) => name === 'redis');
+  command.setOptionValueWithSource(option.attributeName(), redis, 'config');
 }
 
 /** A repeatable option holds a list. */

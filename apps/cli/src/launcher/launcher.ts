@@ -15,6 +15,7 @@ import {
   checkServers,
   createWatchedFiles,
   describeConversion,
+  describeForgotten,
   describeRunningSystem,
   describeTakenSettings,
   folderRefusal,
@@ -77,6 +78,7 @@ export async function launch(invocation: Invocation): Promise<void> {
   const outages = await checkServers(given, process.env).catch((error: Error) =>
     fail(EXIT.unavailable, error.message),
   );
+  const forgotten = describeForgotten(given);
   const conversion = describeConversion(given.data, given.services);
   const before = readListenRecord(given.data);
   const isNewlySecured = before === undefined && hasCluster(given.data);
@@ -133,6 +135,7 @@ export async function launch(invocation: Invocation): Promise<void> {
   await announce({ ...system, ...state, env: process.env }, [
     ...outages,
     ...warnings,
+    forgotten,
     conversion,
     listenWarning,
   ]);

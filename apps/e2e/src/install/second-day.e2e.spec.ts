@@ -44,6 +44,7 @@ test('the CLI finds a secured system from its folder, unless others can write th
   await shell.addReports(3);
   expect(await shell.countReports()).toMatchObject({ count: 3 });
   expect(await other.run('access', 'list', '--data', data)).toMatchObject(outcome(0, 'operator'));
+  expect(await shell.run('store', 'stats')).toMatchObject({ code: 0 });
   const elsewhere = ['status', '--broker', `https://127.0.0.1:${shell.portBase}`];
   expect((await shell.run(...elsewhere)).code).not.toBe(0);
   expect(await shell.run(...elsewhere, '--data', data)).toMatchObject(outcome(64, 'omit --broker'));
@@ -80,7 +81,7 @@ test('without Consul, the system starts on another address of its Redis, and nee
   await expect.poll(() => shell.output, SOON).toMatch(/Consul at .* does not respond.*Until it returns/);
   await expect.poll(() => shell.countReports(), SOON).toMatchObject({ count: 3, isMarked: false });
   expect(await shell.run('rules', 'list')).toMatchObject(outcome(0, 'Second'));
-  expect(await shell.run('dashboards', 'list')).toMatchObject(outcome(69, 'consul'));
+  expect(await shell.run('dashboards', 'list')).toMatchObject(outcome(69, 'Consul is unavailable'));
   const certificates = /RINGWATCH_CERTIFICATES=(\S+)/.exec(shell.output)?.[1] ?? '';
   const broker = `https://127.0.0.1:${shell.portBase}`;
   const anonymous = await shell.run('status', '--broker', broker, '--certificates', certificates);
@@ -95,6 +96,7 @@ test('a service needs saved settings', async () => {
 test('a new folder starts on the Redis of a stopped system', async () => {
   await shell.stop();
   expect((await other.start('--single', '--redis', redis.url)).code).toBeUndefined();
+  await expect.poll(() => other.output, SOON).toContain('has the history of another data folder');
 });
 
 test('two systems that already share a database get a warning', async () => {

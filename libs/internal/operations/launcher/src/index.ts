@@ -6,6 +6,7 @@ export {
   migrationRefusal,
   readsEmbedded,
 } from './folder/data-folder.ts';
+export { describeForgotten } from './folder/last-start.ts';
 export { recordStart } from './folder/record-start.ts';
 export {
   findDistrust,
@@ -28,6 +29,7 @@ export { checkServers } from './servers/check-servers.ts';
 export { describeConversion } from './services/services-option.ts';
 export { SERVICES_MODES } from './services/services-state.ts';
 export { describeTakenSettings } from './settings/save-settings.ts';
+export { readSettings } from './settings/settings-file.ts';
 export { START_OPTIONS } from './start-flags.ts';
 export { parseStartOptions, type StartOptions } from './start-options.ts';
 export { announce } from './summary/announce.ts';

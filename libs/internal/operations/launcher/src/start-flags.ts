@@ -48,6 +48,10 @@ export function isVariableName(name: string): name is VariableName {
   return /^RINGWATCH_[A-Z\d_]+$/.test(name);
 }
 
+export function formatSettingName(name: string): string {
+  return isVariableName(name) ? name : `--${name}`;
+}
+
 export function parseStartFlags(args: readonly string[]): StartFlags {
   return parseArgs({ args: withDefaultServicesMode(args), options: START_OPTIONS }).values;
 }

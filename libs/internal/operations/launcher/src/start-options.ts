@@ -50,6 +50,8 @@ export interface StartOptions {
   readonly variables?: NodeJS.ProcessEnv;
   /** The names of the settings that a plain start would not repeat. */
   readonly unsaved?: readonly string[];
+  /** The names of all settings of this start, if there are any. */
+  readonly used?: readonly string[];
   readonly replacesRedis?: boolean;
   /** Set by `--save`. */
   readonly toSave?: Settings;
@@ -79,10 +81,12 @@ export function parseStartOptions(
   const variables = Object.fromEntries(taken.filter(isVariableName).map((name) => [name, saved[name]]));
   const unsaved =
     flags.save === true ? [] : listUnsavedSettings({ ...readVariables(env), ...flags }, data, cwd);
+  const used = Object.keys(listSettingsToSave({ ...readVariables(env), ...values }, cwd));
   try {
     return {
       ...toOptions(values, { ...env, ...variables }, { cwd, data }),
       ...(taken.length > 0 && { taken, variables }),
+      ...(used.length > 0 && { used }),
       ...(unsaved.length > 0 && { unsaved }),
       ...(flags.save === true && { toSave: listSettingsToSave(values, cwd) }),
     };

@@ -3,10 +3,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { toAddress } from '../servers/server-urls.ts';
+import { formatSettingName } from '../start-flags.ts';
 import type { StartOptions } from '../start-options.ts';
 
 const FILE = 'last-start.json';
 const FORMAT = 1;
+const WARNED_ELSEWHERE = ['redis', 'consul', 'listen'];
 
 /** The servers are addresses without credentials. */
 export interface LastStart extends Partial<Pick<StartOptions, 'redis' | 'configRedis' | 'consul'>> {
@@ -33,4 +35,13 @@ export function writeLastStart(options: StartOptions): Promise<void> {
     unsaved,
   };
   return replaceFile(join(data, FILE), `${JSON.stringify({ format: FORMAT, ...record })}\n`);
+}
+
+/** Returns a warning if this start lacks unsaved settings of the last start. Call it before the start. */
+export function describeForgotten({ data, used = [] }: StartOptions): string | undefined {
+  const { unsaved = [] } = readLastStart(data) ?? {};
+  const forgotten = unsaved.filter((name) => !used.includes(name) && !WARNED_ELSEWHERE.includes(name));
+  if (forgotten.length === 0) return undefined;
+  const names = forgotten.map(formatSettingName).join(', ');
+  return `the last start had ${names}, which this start lacks; to keep a setting, start with it and --save`;
 }

@@ -6,6 +6,8 @@
  * 2. A new folder refuses a Redis database that a running system writes.
  * 3. A Redis at another address must have the folder's history.
  */
+import { existsSync } from 'node:fs';
+import { targetsFileIn } from '../folder/watched-files.ts';
 import { consulSecretsOf } from './consul-probe.ts';
 import { hasCluster, readClusterId, readsFromRedis } from '../folder/data-folder.ts';
 import { readLastStart, type LastStart } from '../folder/last-start.ts';
@@ -24,7 +26,7 @@ interface Server {
   readonly outage: string;
 }
 
-/** @returns a warning for each server that is down. @throws an error with the remedy. */
+/** @returns the warnings, as for a server that is down. @throws an error with the remedy. */
 export async function checkServers(options: StartOptions, env: NodeJS.ProcessEnv): Promise<string[]> {
   const { data, taken = [] } = options;
   const last = readLastStart(data);
@@ -44,7 +46,8 @@ export async function checkServers(options: StartOptions, env: NodeJS.ProcessEnv
     if (outcome.status === 'rejected') throw outcome.reason;
     return outcome.value;
   });
-  await checkKeySpace(options, last);
+  if (!hasCluster(data)) return [...warnings, ...(await checkOwner(options))];
+  await checkAddress(options, last);
   return warnings;
 }
 
@@ -81,20 +84,32 @@ function wasUsed(url: string, data: string, last: LastStart | undefined): boolea
   return [last.redis, last.configRedis, last.consul].includes(toAddress(url));
 }
 
-/** Invariants 2 and 3. The client of Redis is loaded only for them, because it would stay in memory. */
-async function checkKeySpace(options: StartOptions, last: LastStart | undefined): Promise<void> {
-  const { redis, data, replacesRedis = false } = options;
-  if (redis === undefined) return;
+/** Invariant 2. The client of Redis is loaded only when it is needed, because it stays in memory. */
+async function checkOwner({ redis, data }: StartOptions): Promise<string[]> {
+  if (redis === undefined) return [];
   const address = toAddress(redis);
-  if (!hasCluster(data)) {
-    const { hasRunningWriter } = await import('./key-space.ts');
-    if (!(await hasRunningWriter(redis))) return;
+  const { findOwner } = await import('./key-space.ts');
+  const owner = await findOwner(redis);
+  if (owner === 'running')
     throw new Error(
       `cannot start a new system on ${address}: another ringwatch system is writing that database, and ` +
         'their hosts would mix. Use another database, as in redis://HOST:PORT/1, or another server. ' +
         'To replace that system, stop it first.',
     );
-  }
+  // A restore has already written the files of the former folder.
+  if (owner === undefined || existsSync(targetsFileIn(data))) return [];
+  return [
+    `${address} has the history of another data folder, which this new system serves too. That folder had ` +
+      'the receivers, and the secrets that joined machines trust. To replace a lost server, stop this ' +
+      `system, delete ${data}, and run "ringwatch store restore BACKUP --server-files"`,
+  ];
+}
+
+/** Invariant 3. */
+async function checkAddress(options: StartOptions, last: LastStart | undefined): Promise<void> {
+  const { redis, data, replacesRedis = false } = options;
+  if (redis === undefined) return;
+  const address = toAddress(redis);
   if (replacesRedis || (last?.redis ?? address) === address || !readsFromRedis(data)) return;
   const { hasWritten } = await import('./key-space.ts');
   if (await hasWritten(redis, readClusterId(data))) return;

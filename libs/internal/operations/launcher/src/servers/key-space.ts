@@ -14,17 +14,17 @@ const POLL_MS = 100;
 const CONNECT_MS = 5_000;
 
 /** Waits only if a system has written this database before. */
-export async function hasRunningWriter(url: string): Promise<boolean> {
-  const found = await withWriters(url, async (read, profile) => {
+export async function findOwner(url: string): Promise<'running' | 'stopped' | undefined> {
+  return withWriters(url, async (read, profile) => {
     const before = await read();
+    if (before.size === 0) return undefined;
     const untilMs = performance.now() + WATCH_MS[profile];
-    while (before.size > 0 && performance.now() < untilMs) {
+    while (performance.now() < untilMs) {
       await delay(POLL_MS);
-      if (listActiveWriters(before, await read()).length > 0) return true;
+      if (listActiveWriters(before, await read()).length > 0) return 'running';
     }
-    return false;
+    return 'stopped';
   });
-  return found ?? false;
 }
 
 export async function hasWritten(url: string, clusterId: string | undefined): Promise<boolean> {

@@ -5,6 +5,7 @@ import { decodeText } from '@ringwatch/kernel/internal/text';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { YamlTree, type Entry } from '@ringwatch/yaml-tree';
 import {
+  formatSettingName,
   isSettingName,
   isVariableName,
   SETTING_FLAGS,
@@ -48,7 +49,7 @@ export function readSettings(data: string, isWanted: (name: Name) => boolean): S
     if (secret !== undefined) return secret;
     throw new Error(
       `cannot read the setting ${name} of ${path}: ${secretsFileIn(data)} lacks its secret value. ` +
-        `Restore that file, or give ${isVariableName(name) ? name : `--${name}`} with --save.`,
+        `Restore that file, or give ${formatSettingName(name)} with --save.`,
     );
   };
   const resolved = wanted.map(([name, value]) => [name, isReference(value) ? resolve(name) : value]);

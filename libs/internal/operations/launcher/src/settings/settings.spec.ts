@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { describeForgotten, writeLastStart } from '../folder/last-start.ts';
 import { parseStartOptions, type StartOptions } from '../start-options.ts';
 import { saveSettings } from './save-settings.ts';
 
@@ -27,7 +28,13 @@ test('a plain start in another directory repeats all saved flags', async () => {
   const first = parse(FLAGS);
   await save(FLAGS);
   const second = parse([], {}, '/elsewhere');
-  expect(second).toEqual({ ...first, unsaved: undefined, taken: expect.any(Array), variables: {} });
+  expect(second).toEqual({
+    ...first,
+    unsaved: undefined,
+    taken: expect.any(Array),
+    used: second.taken,
+    variables: {},
+  });
   expect(second.taken).toHaveLength(12);
   expect(first.unsaved).toHaveLength(12);
   expect(parse([...FLAGS, '--demo=3']).unsaved).toEqual(['demo']);
@@ -51,6 +58,14 @@ test('flags and variables override the file, and last only with --save', async (
   expect(parse()).toMatchObject({ redis: 'redis://saved', demo: 1, webhooks: ['http://saved'] });
   await save([], env);
   expect(parse()).toMatchObject({ redis: 'redis://variable', demo: 1, webhooks: ['http://a', 'http://b'] });
+});
+
+test('a start names the unsaved settings of the last start that it lacks', async () => {
+  const { parse } = createFolder();
+  await writeLastStart(parse(['--webhook-url=http://w', '--demo=1'], { RINGWATCH_RETAINED_MS: '1h' }));
+  expect(describeForgotten(parse(['--demo=2']))).toContain('had RINGWATCH_RETAINED_MS, --webhook-url, which');
+  const variables = { RINGWATCH_WEBHOOK_URL: 'http://w', RINGWATCH_RETAINED_MS: '2h' };
+  expect(describeForgotten(parse(['--demo=2'], variables))).toBeUndefined();
 });
 
 test('--unset listen also omits advertise', async () => {

@@ -1,5 +1,6 @@
 /** Prints the summary of a system that is up, and the notices that need a running system. */
 import { toFault } from '@ringwatch/kernel';
+import { quoteShell } from '@ringwatch/kernel/internal/text';
 import type { Endpoints } from '../endpoints.ts';
 import { finaliseHint } from './finalise-hint.ts';
 import {
@@ -51,7 +52,7 @@ export async function announce(
     if (warning !== undefined) console.error(`ringwatch: warning: ${warning}`);
   const hints = [
     secured && system.isNewlySecured ? describeLocalClients(secured, endpoints) : undefined,
-    await finaliseHint(brokerUrl, get),
+    await finaliseHint(brokerUrl, get, secured && `--data ${quoteShell(options.data)}`),
   ];
   for (const hint of hints) if (hint !== undefined) console[options.json === true ? 'error' : 'log'](hint);
 }

@@ -3,8 +3,15 @@ import { CLUSTER_VERSION } from '@ringwatch/cluster';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { getJson, type GetJson } from '../local-json.ts';
 
-/** Resolves with undefined if the cluster is finalised, or if the broker does not report its version. */
-export async function finaliseHint(brokerUrl: string, get: GetJson = getJson): Promise<string | undefined> {
+/**
+ * Resolves with undefined if the cluster is finalised, or if the broker does not report its version.
+ * @param target the flags with which the CLI reaches this system.
+ */
+export async function finaliseHint(
+  brokerUrl: string,
+  get: GetJson = getJson,
+  target = `--broker ${brokerUrl}`,
+): Promise<string | undefined> {
   const version = await clusterVersionAt(brokerUrl, get).catch(() => undefined);
   if (version === undefined || version >= CLUSTER_VERSION) return undefined;
   const effect = !hasFeature(version, 'committedAlerts')
@@ -12,7 +19,7 @@ export async function finaliseHint(brokerUrl: string, get: GetJson = getJson): P
     : 'Some new features are off';
   return `  This data was written by an earlier release. ${effect} until you run:
 
-    npx ringwatch --broker ${brokerUrl} finalise
+    npx ringwatch ${target} finalise
 
   The earlier release cannot open the data afterwards.
 `;

@@ -5,6 +5,7 @@ import { describeCopy } from '../servers/config-copy.ts';
 import type { Endpoints } from '../endpoints.ts';
 import { brokerNames } from '../ports.ts';
 import { withoutSecrets } from '../servers/server-urls.ts';
+import { formatSettingName } from '../start-flags.ts';
 import type { StartOptions } from '../start-options.ts';
 import { receiversFileIn, targetsFileIn } from '../folder/watched-files.ts';
 
@@ -34,7 +35,7 @@ export function summarizeSystem({ brokers, data }: StartOptions, endpoints: Endp
 }
 
 export function describeSystem(
-  { brokers, single, redis, configRedis, consul, data, demo, receivers }: StartOptions,
+  { brokers, single, redis, configRedis, consul, data, demo, receivers, unsaved = [] }: StartOptions,
   endpoints: Endpoints,
   pidOf: PidOf,
   { quic, hasReceivers, operatorVariables = [] }: SystemState,
@@ -57,6 +58,7 @@ export function describeSystem(
     configuration  ${store(consul)}${describeCopy({ redis, configRedis })}
     alerts         ${hasReceivers ? 'sent to the given receivers' : nobody}
     targets        add exporters to ${targetsFileIn(data)}
+    restarts       ${describeRestarts(unsaved)}
 
 ${brokerLines.join('\n')}
     config-sync    ${url('sync')}   gRPC ${endpoints.address('syncGrpc')}
@@ -77,4 +79,10 @@ function describeDiscovery(data: string): string {
   return basename(data) === '.ringwatch'
     ? `when it runs in ${dirname(data)}`
     : `with --data ${quoteShell(data)}`;
+}
+
+function describeRestarts(unsaved: readonly string[]): string {
+  if (unsaved.length > 0)
+    return `add --save, or a plain start lacks ${unsaved.map(formatSettingName).join(', ')}`;
+  return 'a plain start keeps all settings; "ringwatch service install" starts it after a reboot';
 }

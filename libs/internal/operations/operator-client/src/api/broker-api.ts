@@ -62,6 +62,7 @@ const RULES = 'config/access/rules';
 /** The POST routes that change nothing. */
 const READING_FORMS = /^\/prometheus\/api\/v1\/(?!admin\/)|\/preview_delete_series$/;
 const TIMEOUT_MS = 15_000;
+const CONSUL_OUTAGES = new Set<unknown>(['consul_unreachable', 'consul_timeout', 'consul_no_leader']);
 const VIEW_TIMEOUT_MS = 3_000;
 /** A stopped broker must not delay a command for long. */
 const PROBE_MS = 3_000;
@@ -345,6 +346,8 @@ export class BrokerApi {
   #hint(code: string): string {
     if (this.#addresses.current.startsWith('http:'))
       return code === 'ECONNRESET' ? '; if the server uses TLS, use https://' : '';
+    if (code === 'EPROTO')
+      return '; if the server has no TLS, use http://, or unset the RINGWATCH_ variables';
     const isUnknown = this.#credentials.certificates === undefined && /CERT|UNABLE_TO_VERIFY/.test(code);
     return isUnknown ? '; pass an operator certificate with --certificates' : '';
   }
@@ -365,6 +368,8 @@ export class BrokerApi {
     const problem = (body ?? {}) as { readonly detail?: string; readonly reason?: string };
     const { detail: message = `${this.#addresses.current} returned HTTP ${status}`, reason } = problem;
     let detail = reason === 'token_missing' ? `${message}: pass --token-file` : message;
+    if (CONSUL_OUTAGES.has(reason))
+      detail += '; Consul is unavailable, so repeat the command when it is back';
     if (status === 500) detail += `; the log of ${this.#addresses.current} has the details`;
     throw new Failure(detail, status === 503 ? EXIT.unavailable : EXIT.failed, reason);
   }
