@@ -62,7 +62,9 @@ test('one process serves all apps, starts QUIC on demand, stops in order, and is
   expect(await request(`${system.gateway}/api/v1/live/tickets`, 'POST')).toHaveProperty('ticket');
   expect(descendantsOf(system.child.pid as number)).toHaveLength(2);
 
-  expect(await system.stop()).toEqual({ code: 0, stderr: '' });
+  // A start that takes two seconds reports its progress.
+  const progress = /^(ringwatch: the brokers are still starting …\n)?$/;
+  expect(await system.stop()).toEqual({ code: 0, stderr: expect.stringMatching(progress) });
   const logs = STOP_ORDER.map((app) => readLog(data, app));
   expect(logs.map((log) => [...new Set(log.map(({ app }) => app))].join())).toEqual(STOP_ORDER);
   expect(logs.flat().filter(({ level }) => level !== 'info')).toEqual([]);
