@@ -183,11 +183,11 @@ test('a clone with another host id is degraded, and a second join repairs it', a
   const refused = await startInstalled('clone');
   await expect.poll(refused.readReadiness, SOON).toMatch(/degraded.*run a current join command/s);
   await refused.child.stop();
-  expect(await shell(`${savedCommand()} --no-start --dir clone --label rack=r7`)).toContain(
-    'web-2 has joined',
-  );
-  for (const kept of ['interval-ms: 500', join(root, 'disk'), '["role=web","rack=r7"]'])
+  expect(await shell(`${savedCommand()} --no-start --dir clone`)).toContain('web-2 has joined');
+  for (const kept of ['interval-ms: 500', join(root, 'disk'), '["role=web"]'])
     expect(readFileSync(config, 'utf8')).toContain(kept);
+  await shell(`${savedCommand()} --no-start --dir clone --label rack=r7`);
+  expect(readFileSync(config, 'utf8')).toContain('label: ["rack=r7"]');
   const repaired = await startInstalled('clone');
   await expect.poll(() => statusOf('web-2'), SOON).toBe('online');
   await expect.poll(repaired.readReadiness, SOON).not.toContain('refuse');

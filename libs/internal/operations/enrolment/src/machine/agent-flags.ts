@@ -40,13 +40,6 @@ export function recordGrantedBrokers(text: string, brokers: readonly string[]): 
   return GRANTED_LINE.test(text) ? text.replace(GRANTED_LINE, () => line) : text + line;
 }
 
-/** Returns the saved labels, with `given` replacing those of the same name. Each is `NAME=VALUE`. */
-export function mergeLabels(saved: SavedFlags, given: readonly string[]): string[] {
-  const nameOf = (pair: string): string | undefined => pair.split('=')[0];
-  const replaced = new Set(given.map(nameOf));
-  return [...(saved['label'] ?? []).filter((pair) => !replaced.has(nameOf(pair))), ...given];
-}
-
 /**
  * Returns the flags with paths that a join must set. A generated path follows a folder that was copied or
  * adopted by the service. Any other path stays, unless it would hide a new token.

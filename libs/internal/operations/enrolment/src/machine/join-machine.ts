@@ -14,7 +14,6 @@ import {
 import {
   choosePathFlags,
   findOwnBrokers,
-  mergeLabels,
   mergeSettings,
   recordGrantedBrokers,
   type SavedFlags,
@@ -82,12 +81,11 @@ async function configureAgent(
   options: JoinOptions,
   context: JoinContext,
 ): Promise<string[]> {
-  const { url, authority, proxyVariables } = options;
+  const { url, authority, proxyVariables, labels } = options;
   const { clock } = context;
   const previous = readIfPresent(paths.config);
   const saved = previous === undefined ? {} : await context.readFlags(paths.config);
-  const labels = mergeLabels(saved, options.labels);
-  checkLabels(labels, `the labels in ${paths.config}`, context);
+  if (labels.length === 0) checkLabels(saved['label'] ?? [], `the labels in ${paths.config}`, context);
   const admission = await obtainToken({
     client: new JoinClient(url, authority, proxyVariables, clock),
     paths,
@@ -107,7 +105,7 @@ async function configureAgent(
     ...(ownBrokers === undefined && { brokers }),
     ...choosePathFlags(saved, paths, hasNewToken),
     'proxy-file': route.proxy && paths.proxy,
-    ...(options.labels.length > 0 && { label: labels }),
+    ...(labels.length > 0 && { label: labels }),
     ...(isPortTaken && { 'http-port': 0 }),
   });
   await writePrivate(paths.config, recordGrantedBrokers(text, brokers));

@@ -4,13 +4,7 @@ import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { expect, test } from 'vitest';
 import { adoptAgent, pathsIn, writePrivate } from './agent-files.ts';
-import {
-  choosePathFlags,
-  findOwnBrokers,
-  mergeLabels,
-  mergeSettings,
-  recordGrantedBrokers,
-} from './agent-flags.ts';
+import { choosePathFlags, findOwnBrokers, mergeSettings, recordGrantedBrokers } from './agent-flags.ts';
 import { parseJoinOptions } from './join-options.ts';
 import { withCommand } from './systemd-service.ts';
 
@@ -69,10 +63,6 @@ test("generated paths follow a copied folder, and the operator's stay", () => {
   const own = { tokenFile: ['/run/token'], authority: ['/etc/all.pem'], dataDir: ['/big/data'] };
   expect(choosePathFlags(own, pathsIn('/b'), false)).toEqual({});
   expect(choosePathFlags(own, pathsIn('/b'), true)).toEqual({ 'token-file': '/b/agent.token' });
-});
-
-test('a label of the command replaces only the saved label of its name', () => {
-  expect(mergeLabels({ label: ['rack=r1', 'role=db'] }, ['role=a=b'])).toEqual(['rack=r1', 'role=a=b']);
 });
 
 test('a service adopts the earlier agent of the same server, and only once', async () => {
