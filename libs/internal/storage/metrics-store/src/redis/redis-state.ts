@@ -23,7 +23,7 @@ import type { StoreIdentity } from '../metrics-store.ts';
 
 /** Warn when a server uses this fraction of its `maxmemory`, because it will soon reject writes. */
 const FULLNESS_MAX = 0.9;
-const LIFETIME_MS = lifetimeMsOf('watermark', DEFAULT_RETENTION) as number;
+export const WATERMARK_LIFETIME_MS = lifetimeMsOf('watermark', DEFAULT_RETENTION) as number;
 /** The minimum interval between watermark writes in a cluster, where each takes a command per copy. */
 const KEEP_EVERY_MS = 5_000;
 /** How long an identity is cached. */
@@ -111,7 +111,7 @@ export class RedisState {
     this.#keptAtMs.set(partition, nowMs);
     const commands = keys.flatMap((key) => [
       { key, name: 'hset', args: [key, logId, index] },
-      { key, name: 'pexpire', args: [key, LIFETIME_MS] },
+      { key, name: 'pexpire', args: [key, WATERMARK_LIFETIME_MS] },
     ]);
     void this.client.send(commands);
     return true;
