@@ -202,6 +202,9 @@ export const statusAnswer = z
     lockedOut: z.object({ hosts: count, flags: z.string() }).optional().meta({
       description: 'Present while joined machines cannot connect. Starting with `flags` admits them',
     }),
+    formerHosts: z.object({ hosts: count, example: z.string() }).optional().meta({
+      description: 'Present while hosts that this broker found in the store have not reported to its new log',
+    }),
     defaults: z
       .object({
         nodeExporterAliases: z.boolean(),

@@ -17,7 +17,9 @@ import type { StorageMetrics } from './storage-metrics.ts';
 const REFRESH_WAIT_MS = 500;
 
 interface HealthSources {
-  readonly opened: Pick<OpenedPartitions, 'store' | 'shared'> & { readonly storageMetrics: StorageMetrics };
+  readonly opened: Pick<OpenedPartitions, 'store' | 'shared' | 'finder'> & {
+    readonly storageMetrics: StorageMetrics;
+  };
   readonly configSync: ConfigSyncContact;
   readonly guardedClock: GuardedClock;
 }
@@ -52,8 +54,14 @@ export class BrokerHealth {
     done.abort();
   }
 
-  read(): Pick<StatusAnswer, 'backends' | 'lockedOut'> {
-    return { backends: [...this.#listStores(), ...this.#listConfiguration()], lockedOut: this.#lockedOut };
+  read(): Pick<StatusAnswer, 'backends' | 'lockedOut' | 'formerHosts'> {
+    const silent = this.sources.opened.finder.listSilent();
+    const [example] = silent;
+    return {
+      backends: [...this.#listStores(), ...this.#listConfiguration()],
+      lockedOut: this.#lockedOut,
+      formerHosts: example === undefined ? undefined : { hosts: silent.length, example },
+    };
   }
 
   /** Concurrent requests share one query. An unreachable Consul is not queried. */

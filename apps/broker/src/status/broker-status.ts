@@ -198,7 +198,7 @@ export class BrokerStatus {
   }
 
   /** The fields of the status that the health checks read. */
-  #readEvidence(): Pick<StatusAnswer, 'backends' | 'lockedOut' | 'hostRetentionWarning' | 'keySpaceWarning'> {
+  #readEvidence(): Partial<StatusAnswer> {
     const hostRetentionWarning = describeShortHostRetention(this.settings, this.options.hostRetentionMs);
     return {
       ...this.options.health.read(),

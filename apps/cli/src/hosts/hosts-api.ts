@@ -12,7 +12,7 @@ import {
 
 export type Host = Pick<
   GatewayResponses['getHost'],
-  'hostId' | 'status' | 'lastSeen' | 'labels' | 'kind' | 'retiredAt'
+  'hostId' | 'status' | 'firstSeen' | 'lastSeen' | 'latestTimestamp' | 'labels' | 'kind' | 'retiredAt'
 >;
 
 /** A host must match one of `patterns`, if there are any, and every other field. */

@@ -76,9 +76,16 @@ function durationMs(text: string): number {
   return ms;
 }
 
+/** The arrival of restored or imported data says nothing about the host, so its newest timestamp counts. */
+function findLastSeen({ status, firstSeen, lastSeen, latestTimestamp }: Host): number {
+  const hasOnlyEarlierData = latestTimestamp > 0 && latestTimestamp < firstSeen - 1;
+  return status === 'offline' && hasOnlyEarlierData ? latestTimestamp : lastSeen;
+}
+
 function tableOf(hosts: readonly Host[]): string {
-  const rows = hosts.map(({ hostId, status, lastSeen, labels, retiredAt }) => {
-    const time = new Date(lastSeen * 1_000).toISOString().replace(/\.\d+Z$/, 'Z');
+  const rows = hosts.map((host) => {
+    const { hostId, status, labels, retiredAt } = host;
+    const time = new Date(findLastSeen(host) * 1_000).toISOString().replace(/\.\d+Z$/, 'Z');
     const pairs = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
     const state = retiredAt === undefined ? status : `${status}, retired`;
     return [hostId, state, time, pairs.join(', ')].map(tableCell);

@@ -96,7 +96,8 @@ export class OperatorShell {
   async addReports(count: number, ...flags: readonly string[]): Promise<void> {
     const lines = Array.from({ length: count }, (_, i) => {
       const timestamp = FIRST_REPORT_SECONDS + this.#reports + i;
-      return `${JSON.stringify({ hostId: 'web-1', timestamp, metrics: { trial_value: 1 } })}\n`;
+      const report = { hostId: 'web-1', timestamp, intervalMs: 1_000, metrics: { trial_value: 1 } };
+      return `${JSON.stringify(report)}\n`;
     });
     writeFileSync(join(this.folder, 'reports.jsonl'), lines.join(''));
     const { code, output } = await this.run('store', 'import', 'reports.jsonl', ...flags);

@@ -93,10 +93,16 @@ test('a service needs saved settings', async () => {
   expect(await shell.run('service', 'install', '--dry-run')).toMatchObject(outcome(1, 'not saved (redis)'));
 });
 
-test('a new folder starts on the Redis of a stopped system', async () => {
+test('a new folder starts on the Redis of a stopped system, and health names its hosts', async () => {
   await shell.stop();
   expect((await other.start('--single', '--redis', redis.url)).code).toBeUndefined();
   await expect.poll(() => other.output, SOON).toContain('has the history of another data folder');
+  const missing = '1 host(s) of a former data folder, such as web-1';
+  await expect.poll(() => other.run('health'), SOON).toMatchObject(outcome(0, missing));
+  const { stdout } = await other.run('hosts', 'web-1');
+  expect(Date.now() - Date.parse(/\S+Z/.exec(stdout)?.[0] ?? '')).toBeGreaterThan(600_000);
+  await other.run('hosts', 'retire', 'web-1');
+  await expect.poll(async () => (await other.run('health')).output, SOON).not.toContain(missing);
 });
 
 test('two systems that already share a database get a warning', async () => {

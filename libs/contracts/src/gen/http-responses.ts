@@ -726,6 +726,11 @@ export interface BrokerResponses {
       readonly hosts: number;
       readonly flags: string;
     };
+    /** Present while hosts that this broker found in the store have not reported to its new log */
+    readonly formerHosts?: {
+      readonly hosts: number;
+      readonly example: string;
+    };
     /** The values that this broker uses where a configuration document sets none */
     readonly defaults?: {
       readonly nodeExporterAliases: boolean;

@@ -40,6 +40,9 @@ export interface Check {
 }
 
 const SEE_HEALTH = '`ringwatch health` names the cause.';
+const FORMER_HOSTS_REMEDY =
+  "Joined machines trust that folder's secrets. Restore a backup with --server-files into a fresh folder, " +
+  'join each machine again, or run `ringwatch hosts retire HOST` for each host that is gone.';
 
 export const CHECKS: readonly Check[] = [
   {
@@ -130,6 +133,14 @@ export const CHECKS: readonly Check[] = [
       brokers && [...new Set(brokers.flatMap(({ status }) => status?.keySpaceWarning ?? []))],
   },
   {
+    id: 'former-hosts',
+    severity: 'warning',
+    title: 'former hosts missing',
+    advice: `Hosts of a former data folder do not report. ${FORMER_HOSTS_REMEDY}`,
+    find: findFormerHosts,
+    isTransient: true,
+  },
+  {
     id: 'consul-omitted',
     severity: 'warning',
     title: 'Consul omitted',
@@ -213,6 +224,16 @@ function findLockedOut({ brokers }: Evidence): string[] | undefined {
     `the agents of ${lockedOut.hosts} joined machine(s) are locked out, because the system runs without ` +
       `--listen; start with ${lockedOut.flags} --save, or run "ringwatch join release HOST" for each ` +
       'machine that is gone',
+  ];
+}
+
+function findFormerHosts({ brokers }: Evidence): string[] | undefined {
+  const found = brokers?.flatMap(({ status }) => status?.formerHosts ?? []);
+  if (found?.[0] === undefined) return found && [];
+  const count = found.reduce((sum, { hosts }) => sum + hosts, 0);
+  return [
+    `${count} host(s) of a former data folder, such as ${found[0].example}, have history in the store but ` +
+      `do not report. ${FORMER_HOSTS_REMEDY}`,
   ];
 }
 

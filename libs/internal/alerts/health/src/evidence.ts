@@ -45,6 +45,7 @@ export interface BrokerEvidence extends ProcessEvidence {
     | {
         readonly backends?: readonly Backend[] | undefined;
         readonly lockedOut?: { readonly hosts: number; readonly flags: string } | undefined;
+        readonly formerHosts?: { readonly hosts: number; readonly example: string } | undefined;
         readonly keySpaceWarning?: string | undefined;
         readonly hostRetentionWarning?: string | undefined;
       }

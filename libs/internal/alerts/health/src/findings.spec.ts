@@ -26,6 +26,7 @@ const FAULTS: readonly (readonly [check: string, severity: string, Evidence])[] 
   ['store', 'problem', broker({ checks: { store: DEGRADED } })],
   ['broker', 'problem', broker({ checks: { store: OK, log: DEGRADED } })],
   ['shared-redis', 'warning', broker({ status: { keySpaceWarning: 'shared' } })],
+  ['former-hosts', 'warning', broker({ status: { formerHosts: { hosts: 1, example: 'web-1' } } })],
   ['consul-omitted', 'warning', sync({ 'former-consul': DEGRADED })],
   ['embedded-lost', 'warning', sync({ embedded: OK, 'lost-documents': DEGRADED })],
   ['unmerged', 'warning', sync({ 'carry-over': DEGRADED })],

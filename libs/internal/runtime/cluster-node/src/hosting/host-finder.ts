@@ -35,6 +35,8 @@ export class HostFinder {
   readonly #startedMs: number;
   /** For each partition with a new log, the stores that were already searched. */
   readonly #searched = new Map<number, Set<MetricsStore>>();
+  /** The timestamp of each restored report, by host id. */
+  readonly #restored = new Map<string, number>();
   #cancel = (): void => undefined;
   #searching: Promise<void> | undefined;
   #isOver = false;
@@ -43,6 +45,17 @@ export class HostFinder {
     this.#options = options;
     this.#startedMs = options.clock.nowMs();
     this.#schedule();
+  }
+
+  /** Returns the restored hosts that have neither reported since, nor been retired or deleted. */
+  listSilent(): string[] {
+    const { partitions } = this.#options;
+    for (const [hostId, timestamp] of this.#restored) {
+      const host = partitions.local.get(partitions.partitionOf(hostId))?.replica.state.hosts.get(hostId);
+      const isSilent = host?.latestTimestamp === timestamp && host.retirement === undefined;
+      if (!isSilent) this.#restored.delete(hostId);
+    }
+    return [...this.#restored.keys()];
   }
 
   /** Resolves after the last read and submission. */
@@ -149,6 +162,8 @@ export class HostFinder {
     await partitions
       .replica(partition)
       .writer.submit({ block, schemas: [latest.schema], records: [block.start] });
+    // Imported reports state no interval, and their hosts are not expected to return.
+    if (latest.intervalMs) this.#restored.set(hostId, latest.timestamp);
     return true;
   }
 

@@ -63,6 +63,7 @@ export interface OpenedPartitions {
   /** Undefined without Redis. */
   readonly clusters: StorageClusters | undefined;
   readonly keySpace: KeySpaceWatch | undefined;
+  readonly finder: Pick<HostFinder, 'listSilent'>;
   readonly corruption: CorruptionLog;
   readonly losses: ClusterLosses;
   readonly memory: MemoryPlan;
@@ -206,6 +207,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       control,
       reconciliation,
       storeSwitch,
+      finder,
       get store() {
         return current().store;
       },
