@@ -17,6 +17,7 @@ import { addVariableParams, parseVariableParams, type VariableParams } from './d
 import { addExploreParams, parseExploreParams, type ExploreParams } from './explore/explore-params.ts';
 import { FLEET_ORDERS, type FleetOrder } from './fleet/fleet-orders.ts';
 import { HOST_STATUSES, type HostStatus } from './fleet/host-status.ts';
+import { addHostParams, parseHostParams, type HostParams } from './host/host-params.ts';
 import { withBase, withoutBase } from './live/base-path.ts';
 import { addTopParams, parseTopParams, type TopParams } from './top/top-params.ts';
 
@@ -59,14 +60,10 @@ export interface FleetRoute extends ChartsRoute {
   readonly tablePage: number;
 }
 
-export interface HostRoute extends ChartsRoute {
+export interface HostRoute extends ChartsRoute, HostParams {
   readonly page: 'host';
   readonly hostId: string;
   readonly range: Range;
-  /** Whether the charts of system details are open. */
-  readonly details: boolean;
-  /** Filters the charts of imported series by metric name. */
-  readonly find?: string | undefined;
 }
 
 /** The brokers page, which has no options or charts. */
@@ -240,8 +237,7 @@ export function parseRoute(path: string, search: string): Route {
       page: 'host',
       hostId,
       ...chartsOf(query, DEFAULT_RANGE),
-      details: query.get('details') === 'open',
-      find: query.get('find') || undefined,
+      ...parseHostParams(query),
     };
   }
   const page = Number(query.get('page'));
@@ -289,8 +285,7 @@ function pathOf(route: Route): string {
   if (route.page === 'host') {
     if (route.range !== DEFAULT_RANGE) query.set('range', route.range);
     addFrozen(query, route.frozen);
-    if (route.details) query.set('details', 'open');
-    if (route.find) query.set('find', route.find);
+    addHostParams(query, route);
     addChartViews(query, route);
     if (!UNSAFE_IN_PATH.test(route.hostId))
       return withQuery(`/hosts/${encodeURIComponent(route.hostId)}`, query);

@@ -19,6 +19,7 @@ import { ComparisonNote } from './comparison-note.tsx';
 import { pointAt, pointsWithin, type Column } from './columns.ts';
 import { Plot, type PlotProps } from './plot.tsx';
 import { Progress } from './progress.tsx';
+import { topicAttributes } from './topic-attributes.ts';
 
 /** The fraction of the window's height that an enlarged plot fills. */
 const ENLARGED_SHARE = 0.62;
@@ -89,6 +90,7 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
       aria-label={shape.label ?? shape.title}
       aria-busy={props.loading}
       onPointerDown={onPress}
+      {...topicAttributes(enlarged ? undefined : shape.topic)}
     >
       <header>
         <h3 title={shownName(shape.title)}>

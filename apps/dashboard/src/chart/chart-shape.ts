@@ -1,6 +1,7 @@
 import type uPlot from 'uplot';
 import { axisEnds, type Ends } from '../format/axis.ts';
 import type { Unit } from '../format/units.ts';
+import type { ChartTopic } from '../host/chart-topics.ts';
 import type { Column } from './columns.ts';
 
 /** The appearance of one line of a chart. */
@@ -45,6 +46,8 @@ export function axisFromZero(unit: Unit): ValueAxis {
 export interface ChartShape {
   /** Identifies the chart in the URL. It is unique on its page. */
   readonly id: string;
+  /** A link to this topic of a host's page leads to the chart. */
+  readonly topic?: ChartTopic | undefined;
   readonly title: string;
   /** The accessible name, if the title is not unique on its page. */
   readonly label?: string;

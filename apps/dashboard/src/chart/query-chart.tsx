@@ -21,12 +21,18 @@ import { useRangeResults, type PolledRanges } from './use-range-results.ts';
 
 /** The chart picks its highest lines from this many series per query. */
 const LOADED_SERIES_MAX = 100;
+const NO_VALUE = 'No value in the time shown.';
 
-interface ChartProps extends Pick<ChartShape, 'id' | 'title' | 'label' | 'note' | 'unit' | 'full' | 'paint'> {
+interface ChartProps extends Pick<
+  ChartShape,
+  'id' | 'topic' | 'title' | 'label' | 'note' | 'unit' | 'full' | 'paint'
+> {
   /** The default is `lines`. */
   readonly kind?: ChartShape['kind'];
   /** The plot's height in CSS pixels. By default it follows the width. */
   readonly height?: number;
+  /** Explains a chart without values. */
+  readonly emptyText?: string;
   /** Shown below the legend. */
   readonly children?: ComponentChildren;
 }
@@ -67,7 +73,7 @@ interface ResultsChartProps extends ChartProps {
 
 /** Draws results that its parent polls, so that several charts can share a query. */
 export function ResultsChart(props: ResultsChartProps): JSX.Element {
-  const { polled, expressions, height, kind = 'lines', children, ...shape } = props;
+  const { polled, expressions, height, kind = 'lines', emptyText = NO_VALUE, children, ...shape } = props;
   const { value, loading, problem } = polled;
   const { series, points, hosts, truncated } = useMemo(() => linesOf(value, SERIES_MAX), [value]);
   return (
@@ -83,7 +89,7 @@ export function ResultsChart(props: ResultsChartProps): JSX.Element {
       span={polled.span}
       height={height}
       loading={loading}
-      emptyText={loading ? 'Loading …' : problem ? undefined : 'No value in the time shown.'}
+      emptyText={loading ? 'Loading …' : problem ? undefined : emptyText}
       queries={expressions}
     >
       {children}

@@ -4,14 +4,20 @@ import { useMemo } from 'preact/hooks';
 import { rateWindow, stepFor } from '@ringwatch/dashboards/internal/pages';
 import { HostAlerts } from '../alerts/alert-marks.tsx';
 import { navigate, secondsOfRange, type HostRoute } from '../route.ts';
+import { useHostMetrics } from '../samples/use-host-metrics.ts';
 import { lazyPart } from '../shell/lazy-view.tsx';
 import { Chart } from './chart.tsx';
 import { ClockNote } from './clock-note.tsx';
 import { statedInterval } from './column-reader.ts';
+import { FaultList } from './health/fault-list.tsx';
+import { HealthSection } from './health/health-section.tsx';
+import { agentSource, exporterSource } from './health/machine-source.ts';
+import { useHealth } from './health/use-health.ts';
 import { HostHeader } from './host-header.tsx';
 import { HostSections } from './host-sections.tsx';
 import { HostServices } from './host-services.tsx';
 import type { HostWindow } from './host-window.ts';
+import { LinkedChart } from './linked-chart.tsx';
 import { metricPanels, takeSectionKeys } from './metric-panels.ts';
 import type { Panel } from './panel.ts';
 import { panelQueries } from './panel-queries.ts';
@@ -43,6 +49,9 @@ export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostCh
     stepFor(frozen ? frozen.end - frozen.start : secondsOfRange(range)),
     statedInterval(live),
   );
+  const metrics = useHostMetrics(route, hasSamples ? 'both' : 'reports');
+  const agent = useMemo(() => agentSource(route.hostId, panels.keys, window), [panels, window]);
+  const health = useHealth(route, [agent, exporterSource(metrics.byName, metrics.window)]);
   const chart = (panel: Panel): JSX.Element => (
     <Chart
       key={panel.id}
@@ -59,6 +68,8 @@ export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostCh
     <main class="page">
       <HostHeader route={route} window={live} stepSeconds={reader.window.stepSeconds} span={span} />
       <RefusedTime />
+      {route.chart && past.state !== 'loading' && <LinkedChart topic={route.chart} />}
+      <FaultList route={route} faults={health.faults} />
       <HostAlerts hostId={route.hostId} />
       {hasSamples && <HostServices route={route} />}
       <ClockNote window={live} />
@@ -66,6 +77,7 @@ export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostCh
       <PastNote past={compared.past} />
       <h2 class="visually-hidden">System</h2>
       <div class="charts main">{panels.system.map(chart)}</div>
+      <HealthSection route={route} health={health} />
       {panels.custom.length > 0 && (
         <>
           <h2>Custom metrics</h2>
@@ -76,13 +88,17 @@ export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostCh
         <HostSections keys={panels.sectionKeys} reader={reader} chart={chart} />
       )}
       {panels.details.length > 0 && <Details route={route} panels={panels.details} chart={chart} />}
-      {hasSamples && <SeriesCharts route={route} hasReports hasSystemCharts={panels.system.length > 0} />}
+      {hasSamples && (
+        <SeriesCharts route={route} metrics={metrics} hasSystemCharts={panels.system.length > 0} />
+      )}
       <PausedBar />
     </main>
   );
 }
 
 interface Panels {
+  /** The keys of all series. */
+  readonly keys: readonly string[];
   readonly system: readonly Panel[];
   readonly custom: readonly Panel[];
   readonly sectionKeys: readonly string[];
@@ -94,11 +110,12 @@ interface Panels {
 function usePanels(live: HostWindow, shown: HostWindow): Panels {
   const version = live.keysChanged.value + shown.keysChanged.value;
   return useMemo(() => {
-    const index = new SeriesIndex([...new Set([...live.keys(), ...shown.keys()])]);
+    const keys = [...new Set([...live.keys(), ...shown.keys()])];
+    const index = new SeriesIndex(keys);
     const system = systemPanels(index);
     const sectionKeys = takeSectionKeys(index);
     const { custom, system: details } = metricPanels(index);
-    return { system, custom, sectionKeys, details };
+    return { keys, system, custom, sectionKeys, details };
   }, [live, shown, version]);
 }
 

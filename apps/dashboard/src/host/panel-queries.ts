@@ -25,6 +25,7 @@ const STANDARD: Readonly<Record<string, (value: Select, rate: Select) => readonl
     selectAll(MEASURE_BY_ID.memory, value).join(' - '),
     ...['cached', 'buffers', 'free', 'total'].map((part) => value(`memory_${part}_bytes`)),
   ],
+  'memory-limit': (value) => [value('memory_limit_used_bytes'), value('memory_limit_bytes')],
   load: (value) => ['load1', 'load5', 'load15'].map((name) => value(name)),
   network: (_value, rate) => selectAll(MEASURE_BY_ID.network, rate),
   disk: (_value, rate) => selectAll(MEASURE_BY_ID.disk, rate),

@@ -2,6 +2,7 @@
 import type { Unit } from '../format/units.ts';
 import { SERIES_MAX } from '../chart/chart-shape.ts';
 import type { Column } from '../chart/columns.ts';
+import type { ChartTopic } from './chart-topics.ts';
 import { shareOf, type ColumnReader } from './column-reader.ts';
 import type { Panel, PanelSeries } from './panel.ts';
 import { SeriesIndex, type IndexedSeries } from './series-index.ts';
@@ -13,6 +14,7 @@ export interface Section {
 
 interface ChartSpec {
   readonly metric: string;
+  readonly topic?: ChartTopic;
   readonly title: string;
   readonly unit: Unit;
   readonly note?: string;
@@ -51,12 +53,13 @@ const SECTIONS: Readonly<Record<string, readonly ChartSpec[]>> = {
   Saturation: [
     {
       metric: 'pressure_stall_seconds_total',
+      topic: 'pressure',
       title: 'Time stalled',
       unit: 'percent',
       legend: ['resource', 'kind'],
     },
-    { metric: INODES, title: 'Inodes used', unit: 'percent', legend: ['mountpoint'] },
-    { metric: 'open_files', title: 'Open files', unit: 'number', legend: [] },
+    { metric: INODES, topic: 'inodes', title: 'Inodes used', unit: 'percent', legend: ['mountpoint'] },
+    { metric: 'open_files', topic: 'open-files', title: 'Open files', unit: 'number', legend: [] },
   ],
   TCP: [
     { metric: 'tcp_sockets', title: 'Sockets by state', unit: 'number', legend: ['state'] },
@@ -70,6 +73,7 @@ const SECTIONS: Readonly<Record<string, readonly ChartSpec[]>> = {
   Temperatures: [
     {
       metric: 'temperature_celsius',
+      topic: 'temperature',
       title: 'Sensors',
       unit: 'celsius',
       legend: ['chip', 'device', 'sensor'],
@@ -89,7 +93,7 @@ export function sectionsOf(keys: readonly string[], reader: ColumnReader): Secti
 }
 
 function panelOf(chart: ChartSpec, index: SeriesIndex, ranked: ColumnReader): Panel | undefined {
-  const { metric, title, unit, legend } = chart;
+  const { metric, topic, title, unit, legend } = chart;
   const found = index.take(metric);
   if (found.length === 0) return undefined;
   const programs = chart.programs === undefined ? [] : index.take(chart.programs);
@@ -113,7 +117,14 @@ function panelOf(chart: ChartSpec, index: SeriesIndex, ranked: ColumnReader): Pa
     .filter((line) => highest.has(line))
     .map((line, colour): PanelSeries => ({ ...line, colour }));
   const notes = [chart.note ?? [], lines.length > SERIES_MAX ? `top ${SERIES_MAX}` : []];
-  const shape = { title, unit, kind: 'lines', note: notes.flat().join(', ') || undefined, series } as const;
+  const shape = {
+    topic,
+    title,
+    unit,
+    kind: 'lines',
+    note: notes.flat().join(', ') || undefined,
+    series,
+  } as const;
   if (metric === INODES) return { id: 'inodes', full: 1, ...shape };
   return { id: `metric-${metric}`, metric, rates: metric.endsWith('_total'), ...shape };
 }

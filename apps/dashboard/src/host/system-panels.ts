@@ -7,6 +7,7 @@ import { axisFromZero } from '../chart/chart-shape.ts';
 import type { Column } from '../chart/columns.ts';
 import { naturalOrder } from '../format/natural-order.ts';
 import { traitsOf } from '../series-traits.ts';
+import { MEASURE_TOPICS } from './chart-topics.ts';
 import { sumOf, shareOf, type ColumnReader } from './column-reader.ts';
 import { readable, type Panel, type PanelSeries } from './panel.ts';
 import type { SeriesIndex } from './series-index.ts';
@@ -21,6 +22,7 @@ export function systemPanels(index: SeriesIndex): Panel[] {
   const panels = [
     cpuModes(cpu),
     memory(index),
+    memoryLimit(index),
     load(index),
     traffic(index, MEASURE_BY_ID.network, ['receive', 'transmit']),
     traffic(index, MEASURE_BY_ID.disk, ['read', 'write']),
@@ -46,7 +48,7 @@ function cpuModes(cpu: Labelled): Panel | undefined {
   const note = `${cores} ${cores === 1 ? 'core' : 'cores'}`;
   const headline = { word: 'busy', read: busyShare(cpu) };
   const shared = { unit: 'percent', kind: 'stack', full: 1, rates: true } as const;
-  return { id: 'cpu', title: 'CPU', note, headline, ...shared, series };
+  return { id: 'cpu', topic: 'cpu', title: 'CPU', note, headline, ...shared, series };
 }
 
 function cpuCores(cpu: Labelled): Panel | undefined {
@@ -92,11 +94,30 @@ function memory(index: SeriesIndex): Panel | undefined {
   // The area of the used memory is read as a share of the total.
   return {
     id: 'memory',
+    topic: 'memory',
     title: 'Memory',
     unit: 'bytes',
     kind: 'lines',
     axes: [axisFromZero('bytes')],
     series,
+  };
+}
+
+/** A guest with a memory limit runs out of memory long before the machine's total is used. */
+function memoryLimit(index: SeriesIndex): Panel | undefined {
+  const [limit] = index.take('memory_limit_bytes');
+  if (limit === undefined) return undefined;
+  const used = index.take('memory_limit_used_bytes').map(({ key }): PanelSeries => {
+    return { label: 'used', colour: 0, area: true, read: (reader) => reader.read(key) };
+  });
+  return {
+    id: 'memory-limit',
+    topic: 'memory',
+    title: 'Memory limit',
+    unit: 'bytes',
+    kind: 'lines',
+    axes: [axisFromZero('bytes')],
+    series: [...used, { label: 'limit', colour: 7, read: (reader) => reader.read(limit.key) }],
   };
 }
 
@@ -116,7 +137,7 @@ function load(index: SeriesIndex): Panel | undefined {
   });
   return series.length === 0
     ? undefined
-    : { id: 'load', title: 'Load', unit: 'number', kind: 'lines', series };
+    : { id: 'load', topic: 'load', title: 'Load', unit: 'number', kind: 'lines', series };
 }
 
 /** Bytes per second, one line for each direction of each device; loopback is left in the index. */
@@ -136,7 +157,8 @@ function traffic(
   const series = shown.map(({ key, label }, colour): PanelSeries => {
     return { label, colour, read: (reader) => reader.rate(key) };
   });
-  return { id, title, ...note, unit: 'bytes-per-second', kind: 'lines', rates: true, series };
+  const topic = MEASURE_TOPICS[id];
+  return { id, topic, title, ...note, unit: 'bytes-per-second', kind: 'lines', rates: true, series };
 }
 
 function filesystems(index: SeriesIndex): Panel | undefined {
@@ -161,7 +183,7 @@ function filesystems(index: SeriesIndex): Panel | undefined {
   if (found.length === 0) return undefined;
   const { shown, ...note } = readable(found);
   const shared = { unit: 'percent', kind: 'lines', full: 1 } as const;
-  return { id: 'filesystems', title: 'Disk space used', ...note, ...shared, series: shown };
+  return { id: 'filesystems', topic: 'space', title: 'Disk space used', ...note, ...shared, series: shown };
 }
 
 /** Returns the value of the agent's `label`, or all label values for senders that use other labels. */

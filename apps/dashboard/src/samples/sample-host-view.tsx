@@ -4,13 +4,19 @@ import { HostAlerts } from '../alerts/alert-marks.tsx';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
+import { FaultList } from '../host/health/fault-list.tsx';
+import { HealthSection } from '../host/health/health-section.tsx';
+import { exporterSource } from '../host/health/machine-source.ts';
+import { useHealth } from '../host/health/use-health.ts';
 import { HostActions } from '../host/host-actions.tsx';
 import { HostServices } from '../host/host-services.tsx';
+import { LinkedChart } from '../host/linked-chart.tsx';
 import type { KnownHost } from '../live/rest.ts';
 import type { HostRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { SampleAge } from './sample-age.tsx';
 import { SeriesCharts } from './series-charts.tsx';
+import { useHostMetrics } from './use-host-metrics.ts';
 
 export interface SampleHostViewProps {
   readonly route: HostRoute;
@@ -18,6 +24,8 @@ export interface SampleHostViewProps {
 }
 
 export function SampleHostView({ route, host }: SampleHostViewProps): JSX.Element {
+  const metrics = useHostMetrics(route, 'samples');
+  const health = useHealth(route, [exporterSource(metrics.byName, metrics.window)]);
   return (
     <main class="page">
       <div class="page-head range-head">
@@ -33,9 +41,13 @@ export function SampleHostView({ route, host }: SampleHostViewProps): JSX.Elemen
         <HostActions hostId={route.hostId} />
       </div>
       <RefusedTime />
+      {route.chart && !metrics.polled.loading && <LinkedChart topic={route.chart} />}
+      <FaultList route={route} faults={health.faults} />
       <HostAlerts hostId={route.hostId} />
       <HostServices route={route} />
-      <SeriesCharts route={route} hasReports={false} />
+      <SeriesCharts route={route} metrics={metrics}>
+        <HealthSection route={route} health={health} />
+      </SeriesCharts>
       <PausedBar counts={false} />
     </main>
   );

@@ -4,10 +4,14 @@ import type { QueryChartProps } from '../chart/query-chart.tsx';
 import type { ChartQuery } from '../chart/query-lines.ts';
 import { naturalOrder } from '../format/natural-order.ts';
 import { unitOf } from '../format/units.ts';
+import { MEASURE_TOPICS } from '../host/chart-topics.ts';
 import { shownName } from '../shell/shown-name.ts';
 import type { HostMetrics, Matchers } from './host-series.ts';
 
-export type SeriesChart = Pick<QueryChartProps, 'id' | 'title' | 'note' | 'unit' | 'full' | 'queries'>;
+export type SeriesChart = Pick<
+  QueryChartProps,
+  'id' | 'topic' | 'title' | 'note' | 'unit' | 'full' | 'queries'
+>;
 
 const QUANTILES = [0.5, 0.99];
 const DIRECTION = /([a-z]+)_bytes_total$/;
@@ -53,6 +57,7 @@ export class SeriesQueries {
     const present = MEASURES.filter(({ exporter }) => this.metrics.has(exporter.names[0]));
     return present.map((measure) => ({
       id: measure.exporter.names[0].replace('node_', 'node:'),
+      topic: MEASURE_TOPICS[measure.id],
       title: measure.id === 'load' ? 'Load' : measure.title,
       unit: measure.unit,
       ...(measure.unit === 'percent' && { full: 1 }),

@@ -15,6 +15,7 @@ const SUITES = [
   { name: 'the past', tags: PAGE, load: () => import('./page-past.suite.ts') },
   { name: 'the fleet overview', tags: [...PAGE, 'full'], load: () => import('./page-overview.suite.ts') },
   { name: 'a mixed fleet', tags: PAGE, load: () => import('./mixed-fleet.suite.ts') },
+  { name: 'the page of a host', tags: PAGE, load: () => import('./page-host.suite.ts') },
   { name: 'the manual', tags: [], load: () => import('./manual.suite.ts') },
   { name: 'rules', tags: [], load: () => import('./rules.suite.ts') },
   { name: 'OTLP resources', tags: [], load: () => import('./otlp-resources.suite.ts') },

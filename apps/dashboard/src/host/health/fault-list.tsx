@@ -1,0 +1,33 @@
+import type { JSX } from 'preact';
+import type { HostRoute } from '../../route.ts';
+import { shownName } from '../../shell/shown-name.ts';
+import { TopicLink } from '../linked-chart.tsx';
+import type { MachineFault } from './machine-faults.ts';
+
+const SUBJECTS_MAX = 5;
+
+export interface FaultListProps {
+  readonly route: HostRoute;
+  readonly faults: readonly MachineFault[];
+}
+
+/** The faults of a machine, each with a link to its chart. */
+export function FaultList({ route, faults }: FaultListProps): JSX.Element | null {
+  if (faults.length === 0) return null;
+  return (
+    <ul class="machine-faults" aria-label="Faults">
+      {faults.map(({ title, topic, tone, subjects }) => (
+        <li key={title}>
+          <TopicLink class={`note-${tone}`} to={{ ...route, chart: topic }}>
+            <b>
+              {title}
+              {subjects.length > 1 && 's'}:
+            </b>{' '}
+            <bdi>{subjects.slice(0, SUBJECTS_MAX).map(shownName).join(', ')}</bdi>
+            {subjects.length > SUBJECTS_MAX && ` and ${subjects.length - SUBJECTS_MAX} more`}
+          </TopicLink>
+        </li>
+      ))}
+    </ul>
+  );
+}
