@@ -217,6 +217,15 @@ export function statusOf(host: HostRecord, nowMs: number, unstatedMs = UNSTATED_
   return hasOnlyFailedScrapes(host) ? 'offline' : 'late';
 }
 
+/**
+ * Whether all data of the host was old when it arrived, as in an import of a file. A sender that states an
+ * interval is expected to continue, even if its reports were restored.
+ */
+export function wasNeverOnline(host: HostRecord): boolean {
+  if (host.latestSchema === undefined || host.intervalMs > 0) return false;
+  return Math.max(runningAtMs(host), host.samples?.aliveMs ?? 0) < host.firstSeenMs;
+}
+
 /** Failed scrapes advance both the arrival and the newest timestamp, and not `aliveMs`. */
 function hasOnlyFailedScrapes({ latestSchema, lastSeenMs, samples }: HostRecord): boolean {
   if (latestSchema !== undefined || samples === undefined) return false;

@@ -32,3 +32,4 @@ export {
   type RetentionRules,
 } from './applied-retention.ts';
 export { UNBOUND_IDENTITY, type PartitionSwitch } from './store-switch.ts';
+export { wasNeverOnline } from './host.ts';

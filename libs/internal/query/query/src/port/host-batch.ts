@@ -27,6 +27,8 @@ export interface HostsRequest extends HostFilter {
   readonly after: string;
   readonly limit: number;
   readonly needsTotal?: boolean;
+  /** Requests {@link HostsBatch.neverOnline} for `hostIds`. */
+  readonly needsNeverOnline?: boolean;
   /** Requests each host's latest report, narrowed to these metrics. Empty: all metrics. */
   readonly latest?: readonly string[] | undefined;
 }
@@ -38,6 +40,8 @@ export interface HostsBatch extends BatchCompleteness {
   /** The number of hosts that match the filter, whatever `after` and `limit` are; 0 if not requested. */
   readonly total: number;
   readonly latest: PackedReports;
+  /** The ids of the hosts that have only imported history, whatever the filter is. */
+  readonly neverOnline?: readonly string[];
 }
 
 export interface CohortsRequest extends HostFilter {

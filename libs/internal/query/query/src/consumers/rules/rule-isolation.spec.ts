@@ -6,6 +6,7 @@ import { toFault } from '@ringwatch/kernel';
 import { controlEntry } from '@ringwatch/partition';
 import { expect, test } from 'vitest';
 import { seedList } from '../../../../../../../tools/services/seeds.mjs';
+import { reportOf } from '../../query-bench.suite.ts';
 import type { QueryThread } from '../../thread/query-thread.ts';
 import { PushingCluster } from '../push-down/pushing-cluster.suite.ts';
 import { DISRUPTIONS, IsolationScenario, SENDER } from './rule-isolation.suite.ts';
@@ -119,6 +120,19 @@ test.each([0, 1, 2])('retired hosts leave every built-in rule about hosts (read 
     await log.propose(controlEntry('retire', { hostId, by: 'ops' }, replica.nowMs));
   }
   expect(await alertedHosts()).toEqual(new Set(['pod-7']));
+});
+
+test.each([0, 1, 2])('a host that was never online is not offline (read path %i)', async (seed) => {
+  const scenario = new IsolationScenario(seed);
+  const { bench } = scenario;
+  const send = (hostId: string, ageSeconds: number, intervalMs: number) =>
+    bench.submit({ ...reportOf(hostId, Math.floor(bench.now) - ageSeconds, { load1: 1 }), intervalMs });
+  await send('imported', 600, 0);
+  await send('restored', 600, 1_000);
+  await send('script', 0, 0);
+  await bench.advance(240);
+  const { samples } = await run(openThread(scenario, seed), OFFLINE, bench.now);
+  expect(new Set(samples.map(({ hostId }) => hostId))).toEqual(new Set(['restored', 'script']));
 });
 
 test('the ALERTS series of a real alert sustains it', async () => {

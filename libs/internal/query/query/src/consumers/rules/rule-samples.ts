@@ -14,7 +14,7 @@ import { QUERY_LIMIT } from '../../runtime/query-limits.ts';
 import { SeriesOwners } from '../../select/series-owners.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
-import { omitRetiredHosts } from './retired-hosts.ts';
+import { omitInactiveHosts } from './inactive-hosts.ts';
 
 type RuleExpression = Omit<RuleQuery, 'templates'>;
 type RuleSamples = Pick<RuleQueryResult, 'samples' | 'truncatedHosts'>;
@@ -60,7 +60,7 @@ async function evaluateInstant(
     ...toSample(series),
     hostId: owners.selectedHostOf(series.labels),
   }));
-  const active = await omitRetiredHosts(all, context);
+  const active = await omitInactiveHosts(all, context);
   const { kept, truncatedHosts } = shareAmongHosts(active, samplesMax);
   for (const hostId of owners.truncatedHosts) truncatedHosts.add(hostId);
   return { samples: kept, truncatedHosts: [...truncatedHosts] };

@@ -4,7 +4,7 @@ import { HostKind, HostSource, HostStatus as WireStatus, type Host } from '@ring
 import { isSystemHost } from '@ringwatch/kernel';
 import { MetricSelection, type Labels } from '@ringwatch/metrics';
 import { intervalOf, labelsOf, latestOf, statusOf, type HostRecord } from '@ringwatch/partition';
-import { kindOf } from '@ringwatch/partition/internal';
+import { kindOf, wasNeverOnline } from '@ringwatch/partition/internal';
 import type { ReplicaView } from '@ringwatch/replica/internal';
 import { isPseudoHost } from '@ringwatch/samples';
 import { compareHostIds } from '../../model/scan-order.ts';
@@ -56,7 +56,13 @@ export async function* readHosts(request: HostsRequest, read: LocalRead): AsyncG
   const select = request.latest && new MetricSelection(request.latest);
   const latest = select && page.flatMap(({ host }) => latestOf(host) ?? []).map((one) => select.apply(one));
   const hosts = page.map(({ host, replica }) => toWireHost(host, replica.nowMs));
-  yield { hosts, total, latest: packReports(latest ?? []), gaps: read.gaps, stalenessMs: 0 };
+  const neverOnline = request.needsNeverOnline === true && { neverOnline: listNeverOnline(request, read) };
+  yield { hosts, total, latest: packReports(latest ?? []), ...neverOnline, gaps: read.gaps, stalenessMs: 0 };
+}
+
+function listNeverOnline({ hostIds = [] }: HostsRequest, { replicas }: LocalRead): string[] {
+  const hosts = replicas.flatMap((replica) => hostsOf(replica, hostIds));
+  return hosts.filter(wasNeverOnline).map(({ hostId }) => hostId);
 }
 
 export async function* readCohorts(request: CohortsRequest, read: LocalRead): AsyncGenerator<CohortsBatch> {

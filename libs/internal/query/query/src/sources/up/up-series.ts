@@ -1,7 +1,7 @@
 /**
  * The series `up` of a host, computed from the times of its reports: 1 for three intervals after a report,
  * then 0 for 24 hours, then absent. A report that contains `up` contributes that sample and no computed
- * samples.
+ * samples. No computed 0 lies in the future, because the next report may still arrive.
  */
 import type { Labels, Series } from '@ringwatch/promql';
 import { DOWN_MS, UP_INTERVALS } from '../../model/up.ts';
@@ -24,6 +24,7 @@ export function upSeries(
   reports: readonly UpReport[],
   startMs: number,
   endMs: number,
+  nowMs = Infinity,
 ): Series {
   const [timestamps, values] = [[] as number[], [] as number[]];
   const markers: number[] = [];
@@ -52,7 +53,7 @@ export function upSeries(
       Math.min(downMs, nextMs),
       intervalMs > SPACING_MS_MAX ? SPACING_MS_MAX : UP_INTERVALS * intervalMs,
     );
-    fill(0, downMs, Math.min(absentMs, nextMs), spacingMs);
+    fill(0, downMs, Math.min(absentMs, nextMs, nowMs + 1), spacingMs);
     fill(Number.NaN, absentMs, Math.min(absentMs + 1, nextMs), 1);
   }
   const stale = markers.length === 0 ? undefined : new Uint8Array(values.length);

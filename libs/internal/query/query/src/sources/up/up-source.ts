@@ -52,7 +52,7 @@ async function* selectUp(read: SourceRead<SeriesRequest>): BatchStream {
   let batches: Batch[] = [];
   let samples = 0;
   for await (const host of hostsWithPreviousReport(read)) {
-    const series = upSeries(host.labels, host.reports, request.startMs, request.endMs);
+    const series = upSeries(host.labels, host.reports, request.startMs, request.endMs, context.nowMs());
     context.countSamples(Math.max(0, series.values.length - host.reports.length));
     batches.push(createBatch({ host, origin: 'reported', unit: 'ms' }, [{ key: UP, ...series }]));
     samples += 1 + series.values.length;
