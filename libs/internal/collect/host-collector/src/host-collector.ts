@@ -17,6 +17,7 @@ import { isBaseSeries } from './extra/base-metrics.ts';
 import { cheapSources, type Source } from './extra/cheap-sources.ts';
 import { SeriesGate } from './extra/series-gate.ts';
 import { slowSources, type SlowSourceOptions } from './extra/slow-sources.ts';
+import { SourceCompleteness } from './extra/source-completeness.ts';
 import { SourcePoller } from './extra/source-poller.ts';
 import { hostPaths, type HostPaths } from './host-paths.ts';
 import { addDiskstats } from './proc/diskstats.ts';
@@ -58,6 +59,7 @@ export class HostCollector {
   readonly #extraSources: ReadonlyMap<string, Source>;
   readonly #poller: SourcePoller;
   readonly #gate = new SeriesGate();
+  readonly #completeness = new SourceCompleteness();
   readonly #paths: HostPaths;
   readonly #clock: Clock;
   readonly #served: boolean;
@@ -109,7 +111,8 @@ export class HostCollector {
     const extra = new Samples();
     for (const [name, source] of this.#extraSources) this.#run(name, () => source(extra));
     const space = new Samples();
-    for (const [mount, each] of await this.#measureMounts()) {
+    const mounts = await this.#measureMounts();
+    for (const [mount, each] of mounts) {
       addMount(mount, this.#space.isFailing(this.#paths.prefix + mount.mountpoint), space);
       if (each === undefined) continue;
       addSpace(mount, each, space);
@@ -117,9 +120,25 @@ export class HostCollector {
     }
     moveExtraSeries(read, extra);
     const values = this.#withinLimits(space, read);
-    const readings = this.#poller.poll(this.#space.busyThreads);
-    if (readings !== undefined) this.#gate.addTo(values, [extra, ...readings], this.#clock.monotonicMs());
+    const unmeasured = mounts.flatMap(([{ mountpoint }, each]) => (each === undefined ? [mountpoint] : []));
+    this.#addExtraSeries(values, extra, unmeasured);
     return values;
+  }
+
+  #addExtraSeries(report: Map<string, number>, extra: Samples, unmeasuredMounts: readonly string[]): void {
+    const readings = this.#poller.poll(this.#space.busyThreads);
+    if (readings === undefined) return;
+    const completeness = this.#completeness;
+    const nowMs = this.#clock.monotonicMs();
+    const direct = [...this.#sources.keys(), 'filesystems'].filter((name) => !this.#failing.has(name));
+    const own = completeness.listSeries([...direct, ...this.#poller.listRead()]);
+    const hasChosen = this.#gate.addTo(report, [extra, ...readings, own], nowMs);
+    const isFull = report.size >= DEFAULT_LIMITS.metricsPerReportMax;
+    const whole = new Set(isFull ? [] : [...direct, ...this.#poller.listWhole()]);
+    if (completeness.recordUnmeasured(unmeasuredMounts, nowMs)) whole.delete('filesystems');
+    if (hasChosen) completeness.recordChoice(whole);
+    completeness.recordTextFiles(this.#poller.readingOf('textfile'));
+    completeness.markComplete(report, whole);
   }
 
   /** Stops returning the series that have disappeared, within a minute. This costs a new schema. */

@@ -13,6 +13,7 @@
 import { isBaseSeries } from '@ringwatch/host-collector';
 import type { Clock, Fault } from '@ringwatch/kernel';
 import { packValues, schemaOf, valueAt, type Report, type Schema } from '@ringwatch/metrics';
+import { SOURCE_COMPLETE_METRIC } from '@ringwatch/metrics/internal';
 import type { Check } from '@ringwatch/kernel/internal/check';
 import { LRUCache } from 'lru-cache';
 
@@ -109,7 +110,9 @@ export class NameQuota {
     const columns = new Map(report.schema.keys.map((key, i) => [key, i]));
     const values = schema.keys.map((key) => {
       const column = columns.get(key);
-      return column === undefined ? Number.NaN : valueAt(report, column);
+      // The omitted series have not ended.
+      const isAbsent = column === undefined || key.startsWith(`${SOURCE_COMPLETE_METRIC}{`);
+      return isAbsent ? Number.NaN : valueAt(report, column);
     });
     return { ...report, schema, values: packValues(values) };
   }

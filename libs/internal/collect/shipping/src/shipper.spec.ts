@@ -144,6 +144,18 @@ describe.each(['new_schemas_quota', 'schemas_full'])('while brokers respond with
     expect(sink.stored.at(-1)?.schema.keys).toEqual(['cpu', 'load1', 'veth7']);
   });
 
+  test('a report without its new series does not claim that a source is complete', async () => {
+    const complete = 'agent_source_complete{source="network"}';
+    const sink = new FullSink(new Set([complete, 'cpu']), reason);
+    const shipper = new Shipper(buffer, sink, new MemoryLogger(), { clock: new FakeClock() });
+    for (const [i, added] of [{}, { veth1: 3 }].entries()) {
+      buffer.append([churning(i + 1, { [complete]: 1, cpu: 1, ...added })]);
+      shipper.pump();
+      await shipper.settled();
+    }
+    expect(sink.stored.map((report) => valueAt(report, 0))).toEqual([1, Number.NaN]);
+  });
+
   test('a restarted agent omits the series that the newest stored report lacks', async () => {
     const sink = new FullSink(new Set(['cpu', 'load1']), reason);
     const keysOfLatest = async () => ['cpu', 'load1'];

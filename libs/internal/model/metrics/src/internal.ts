@@ -45,3 +45,4 @@ export {
 export { declaredLifetime, LIFETIME_HEADER_BYTES, withChunkLifetime } from './chunk/chunk-lifetime.ts';
 export { readSharedLabels } from './block/shared-labels.ts';
 export { KeyPool } from './key-pool.ts';
+export { SOURCE_BY_METRIC, SOURCE_COMPLETE_KEYS, SOURCE_COMPLETE_METRIC } from './complete-sources.ts';

@@ -28,10 +28,14 @@ export class SeriesGate {
     this.#dropsVanished = true;
   }
 
-  /** Adds the admitted series to `report`, which holds the base metrics. */
-  addTo(report: Map<string, number>, readings: readonly Reading[], nowMs: number): void {
+  /**
+   * Adds the admitted series to `report`, which holds the base metrics.
+   * @returns true if it has chosen the series from these readings.
+   */
+  addTo(report: Map<string, number>, readings: readonly Reading[], nowMs: number): boolean {
     const capacity = DEFAULT_LIMITS.metricsPerReportMax - report.size;
-    if (nowMs - this.#changedMs >= CHANGE_INTERVAL_MS) this.#admit(readings, capacity, nowMs);
+    const mayChange = nowMs - this.#changedMs >= CHANGE_INTERVAL_MS;
+    if (mayChange) this.#admit(readings, capacity, nowMs);
     // New base series change the schema anyway, so evicting extra series for them costs no further schema.
     if (this.#admitted.size > capacity) this.#admitted = new Set([...this.#admitted].slice(0, capacity));
     for (const key of this.#admitted) {
@@ -39,6 +43,7 @@ export class SeriesGate {
       for (let i = 0; value === undefined && i < readings.length; i++) value = readings[i]?.values.get(key);
       report.set(key, value ?? Number.NaN);
     }
+    return mayChange;
   }
 
   #admit(readings: readonly Reading[], capacity: number, nowMs: number): void {

@@ -29,6 +29,8 @@ interface Polled {
   /** Resolves when the latest read has ended. */
   done?: Promise<void>;
   dueMs: number;
+  /** Whether the last two readings have values. The first reading of a source has no rates. */
+  isWhole?: boolean;
   problem?: string | undefined;
 }
 
@@ -74,6 +76,20 @@ export class SourcePoller {
     return this.#polled.map(({ reading }) => reading ?? NO_READING);
   }
 
+  readingOf(source: string): Reading | undefined {
+    return this.#polled.find(({ name }) => name === source)?.reading;
+  }
+
+  /** Returns the names of the sources whose reading has values. */
+  listRead(): string[] {
+    return this.#polled.filter(hasValues).map(({ name }) => name);
+  }
+
+  /** Returns the names of the sources whose reading has all their series. */
+  listWhole(): string[] {
+    return this.#polled.filter(({ isWhole }) => isWhole).map(({ name }) => name);
+  }
+
   problems(): string[] {
     return this.#polled.flatMap(({ name, problem, reading }) =>
       problem === undefined ? (reading?.problems ?? []) : `cannot read ${name}: ${problem}`,
@@ -96,7 +112,9 @@ export class SourcePoller {
     const factor = polled.reading === undefined ? 0 : PAUSE_FACTOR;
     polled.sinceMs = startMs;
     try {
-      polled.reading = await polled.source.read();
+      const reading = await polled.source.read();
+      polled.isWhole = hasValues(polled) && hasValues({ reading });
+      polled.reading = reading;
       polled.problem = undefined;
     } catch (error) {
       this.#fail(polled, error instanceof Error ? error.message : String(error));
@@ -112,5 +130,11 @@ export class SourcePoller {
       this.#logger.warn({ source: polled.name, problem }, 'cannot read a source of metrics');
     polled.problem = problem;
     polled.reading = NO_READING;
+    polled.isWhole = false;
   }
+}
+
+/** A source also yields no values when its files have vanished. */
+function hasValues({ reading = NO_READING }: Pick<Polled, 'reading'>): boolean {
+  return reading.values.size > 0;
 }

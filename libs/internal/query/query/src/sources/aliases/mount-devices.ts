@@ -32,10 +32,13 @@ export class MountDevices {
   }
 }
 
-function periodsOf({ timestamps }: Series, mounts: readonly Series[]): Period[] {
+function periodsOf({ timestamps, stale }: Series, mounts: readonly Series[]): Period[] {
   const periods: Period[] = [];
   const cursors = mounts.map((mount) => ({ mount, next: 0 }));
-  for (const timeMs of timestamps) {
+  for (let row = 0; row < timestamps.length; row++) {
+    // The end of a series belongs to its last device.
+    if (stale?.[row] === 1) continue;
+    const timeMs = timestamps[row] as number;
     const device = deviceAt(cursors, timeMs);
     const last = periods.at(-1);
     if (last !== undefined && last.device === device) continue;

@@ -75,7 +75,7 @@ async function translate(
     const values = convert
       ? series.values.map((value, i) => convert(value, timestamps[i] as number))
       : series.values;
-    const renamed = { labels: selector.labelsOf(series.labels), timestamps, values };
+    const renamed = { labels: selector.labelsOf(series.labels), timestamps, values, stale: series.stale };
     const spans = hidden.get(hostId) ?? [];
     for (const alias of devices?.split(renamed, spans) ?? [withoutSpans(renamed, spans)])
       if (alias.values.length > 0 && selector.filter.matches(alias.labels))

@@ -59,7 +59,6 @@ export function intersectSpans(a: readonly Span[], b: readonly Span[]): Span[] {
 
 /**
  * Replaces the samples in each span with a staleness marker at its start.
- * @param series has no markers.
  * @param spans in time order.
  */
 export function withoutSpans(series: Series, spans: readonly Span[]): Series {
@@ -74,6 +73,7 @@ export function withoutSpans(series: Series, spans: readonly Span[]): Series {
     for (; (series.timestamps[next] ?? Infinity) < endMs; next++) {
       timestamps[count] = series.timestamps[next] as number;
       values[count] = series.values[next] as number;
+      stale[count] = series.stale?.[next] ?? 0;
       count++;
     }
   };

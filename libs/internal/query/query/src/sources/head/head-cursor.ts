@@ -10,6 +10,7 @@ import type { BatchStream } from '../source.ts';
 import type { CachedPart, HeadPlan, PlannedMatches } from './head-plan.ts';
 import type { HostOrigin } from './host-origin.ts';
 import type { LabelledSeries, Match } from './selections.ts';
+import { SeriesEnds } from './series-ends.ts';
 
 /** The work that a series counts as, besides its samples. */
 const SERIES_WORK = 50;
@@ -93,12 +94,15 @@ export class HeadCursor {
     const targets: Labels[] = [];
     let sampleCount = 0;
     const cached = this.plan.cachedParts.get(host);
+    const { request } = this.plan;
+    const marksEnds = request.firstInstantMs !== undefined && host.completeIds !== undefined;
+    const ends = marksEnds ? new SeriesEnds(host, request, this.#buffer) : undefined;
     for (; this.#position < all.length && this.#work < BATCH_WORK; this.#position++) {
       const { id, key, labels, target } = all[this.#position] as LabelledSeries;
       const samples = cached === undefined ? this.read(id) : this.#readJoined(id, key, cached);
       this.#work += SERIES_WORK;
       if (samples === undefined) continue;
-      const { timestamps, values, stale } = samples;
+      const { timestamps, values, stale } = ends?.mark(labels, samples) ?? samples;
       series.push({ key, labels, timestamps, values, stale });
       if (target !== targets.at(-1)) targets.push(target);
       sampleCount += values.length;

@@ -1,5 +1,6 @@
 /** The reports or the imported series of one host in the head, and the partition that holds them. */
 import type { SeriesKey } from '@ringwatch/metrics';
+import { SOURCE_COMPLETE_METRIC } from '@ringwatch/metrics/internal';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { Origin, PartitionHead } from '@ringwatch/series-index';
 import { expiredUntil, expiryOf, type HostRetention } from '../../model/expiry.ts';
@@ -38,6 +39,8 @@ export class HostOrigin extends Origin {
   /** Two series with a sample per report, from which `up` is computed: its value of `up` and its interval. */
   readonly upId: number = NO_SERIES;
   readonly intervalId: number = NO_SERIES;
+  /** The series that say whether a source of the agent is complete, by the name of the source. */
+  completeIds: Map<string, number> | undefined;
   /** The pages that the page cache holds or is loading. */
   pages = NO_PAGES;
   /** As in `ScannedHost`. */
@@ -72,6 +75,10 @@ export class HostOrigin extends Origin {
     const { size } = this.head.index;
     const id = this.head.intern(this, seriesLabels(this.target as Labels, key));
     if (id === size) this.reportedIds.push(id);
+    if (id === size && key.name === SOURCE_COMPLETE_METRIC) {
+      this.completeIds ??= new Map();
+      this.completeIds.set(key.labels[0]?.[1] ?? '', id);
+    }
     const isAltered = ([name, value]: SeriesKey['labels'][number]): boolean =>
       value === '' || name === METRIC_NAME || name in (this.target as Labels);
     if (key.labels.some(isAltered)) this.isVerbatim = false;
