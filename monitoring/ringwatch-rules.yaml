@@ -113,6 +113,519 @@ groups:
         annotations:
           summary: Host {{ $labels.instance }} has {{ $value | humanizePercentage }} of its memory available
           description: The kernel may soon swap or kill processes. Reduce the load or add memory.
+  - name: ringwatch-host-failures
+    interval: 30s
+    limit: 10000
+    rules:
+      - alert: HostServiceFailed
+        expr: (max without (state) (systemd_unit_state{state="failed", job="ringwatch"} == 1)) or (max without
+          (__host__, replica, __replica__, prometheus_replica) (label_replace(label_join(max without (state)
+          (node_systemd_unit_state{state="failed", job!="ringwatch"} == 1), "__host__", "\n", "host_name",
+          "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) systemd_units{job="ringwatch"})
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: Unit {{ $labels.name }} on {{ $labels.instance }} has failed
+          description: '`systemctl status UNIT` and `journalctl -u UNIT` show the cause. Restart the unit, or dismiss
+            the failure with `systemctl reset-failed UNIT`.'
+      - alert: HostServiceRestarting
+        expr: (round(increase(systemd_service_restart_total{job="ringwatch"}[5m])) >= 3) or (max without (__host__,
+          replica, __replica__, prometheus_replica)
+          (label_replace(label_join(round(increase(node_systemd_service_restart_total{job!="ringwatch"}[5m]))
+          >= 3, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) systemd_units{job="ringwatch"})
+        keep_firing_for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Service {{ $labels.name }} on {{ $labels.instance }} has restarted {{ $value | printf "%.0f" }} times
+            in 5 minutes
+          description: The service keeps exiting, and systemd restarts it. `journalctl -u UNIT` shows the cause.
+      - alert: HostRaidDegraded
+        expr: (md_disks_required{job="ringwatch"} - ignoring (state) md_disks{state="active", job="ringwatch"} > 0) or
+          (max without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_md_disks_required{job!="ringwatch"} - ignoring (state)
+          node_md_disks{state="active", job!="ringwatch"} > 0, "__host__", "\n", "host_name", "instance",
+          "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) md_disks_required{job="ringwatch"})
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: RAID array {{ $labels.device }} on {{ $labels.instance }} lacks {{ $value | printf "%.0f" }} of its
+            disks
+          description: Another failure may lose its data. `mdadm --detail` names the missing disk, and shows the
+            progress of a recovery. Replace the disk.
+      - alert: HostRaidDiskFailed
+        expr: (max without (state) (md_disks{state="failed", job="ringwatch"} > 0)) or (max without (__host__,
+          replica, __replica__, prometheus_replica) (label_replace(label_join(max without (state)
+          (node_md_disks{state="failed", job!="ringwatch"} > 0), "__host__", "\n", "host_name", "instance",
+          "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) md_disks_required{job="ringwatch"})
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: RAID array {{ $labels.device }} on {{ $labels.instance }} has {{ $value | printf "%.0f" }} failed
+            disk(s)
+          description: '`mdadm --detail` names the disk. Remove it from the array, and add a replacement.'
+      - alert: HostProcessOomKilled
+        expr: (max without (field) (increase(vmstat_total{field="oom_kill", job="ringwatch"}[5m]) > 0)) or (max
+          without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(increase(node_vmstat_oom_kill{job!="ringwatch"}[5m]) > 0, "__host__",
+          "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) vmstat_total{field="oom_kill", job="ringwatch"})
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} has killed {{ $value | printf "%.0f" }} process(es) for lack of memory in
+            5 minutes
+          description: The machine, a service or a container ran out of memory. `journalctl -k` names the killed
+            process. Reduce its use, or raise its limit.
+      - alert: HostMemoryCorrupted
+        expr: (max without (field) (meminfo_bytes{field="HardwareCorrupted", job="ringwatch"} > 0)) or (max without
+          (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_memory_HardwareCorrupted_bytes{job!="ringwatch"} > 0, "__host__",
+          "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) meminfo_bytes{field="HardwareCorrupted", job="ringwatch"})
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} has {{ $value | humanize1024 }}B of corrupt memory
+          description: The kernel has retired pages after hardware errors. `dmesg` has them. Replace the module.
+      - alert: HostClockUnsynchronised
+        expr: (timex_sync_status{job="ringwatch"} == 0) or (max without (__host__, replica, __replica__,
+          prometheus_replica) (label_replace(label_join(node_timex_sync_status{job!="ringwatch"} == 0,
+          "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) timex_sync_status{job="ringwatch"})
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The clock of {{ $labels.instance }} is not synchronised
+          description: The clock drifts, which misdates samples and logs, and can invalidate certificates. Check the
+            time service and its servers with `timedatectl` or `chronyc tracking`.
+      - alert: HostClockOffsetHigh
+        expr: (abs(timex_offset_seconds{job="ringwatch"}) > 0.1) or (max without (__host__, replica, __replica__,
+          prometheus_replica) (label_replace(label_join(abs(node_timex_offset_seconds{job!="ringwatch"}) >
+          0.1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) timex_offset_seconds{job="ringwatch"})
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The clock of {{ $labels.instance }} differs from its time source by {{ $value | humanizeDuration }}
+          description: The time service does not correct the clock. Check its servers and the latency to them.
+      - alert: HostTextFileUnreadable
+        expr: max without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_textfile_scrape_error{job!="ringwatch"} == 1, "__host__", "\n",
+          "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Node exporter on {{ $labels.instance }} cannot read a text file
+          description: Rules about the file's metrics cannot fire. The exporter's log names the file and the line.
+      - alert: HostFilesystemBecameReadOnly
+        expr: (max without (device_error) (filesystem_readonly{job="ringwatch"} == 1 and ignoring (device_error)
+          min_over_time(filesystem_readonly{job="ringwatch"}[10m]) == 0)) or (max without (__host__, replica,
+          __replica__, prometheus_replica) (label_replace(label_join(max without (device_error)
+          (node_filesystem_readonly{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          == 1 and ignoring (device_error) min_over_time(node_filesystem_readonly{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}[10m])
+          == 0), "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) filesystem_device_error{job="ringwatch"})
+        labels:
+          severity: warning
+        annotations:
+          summary: File system {{ $labels.mountpoint }} on {{ $labels.instance }} has become read-only
+          description: Writes fail. The kernel remounts a file system after an I/O error, so read `dmesg`, check the
+            disk, and run fsck. After an intended change, wait 10 minutes, and disable and enable this rule.
+      - alert: HostFilesystemFailing
+        expr: (max without (device_error) (filesystem_device_error{job="ringwatch"} == 1 and on (job, instance,
+          mountpoint) last_over_time(filesystem_size_bytes{job="ringwatch"}[10m]))) or (max without (__host__,
+          replica, __replica__, prometheus_replica) (label_replace(label_join(max without (device_error)
+          (node_filesystem_device_error{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          == 1 and on (job, instance, mountpoint) last_over_time(node_filesystem_size_bytes{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}[10m])),
+          "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) filesystem_device_error{job="ringwatch"})
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: File system {{ $labels.mountpoint }} on {{ $labels.instance }} returns errors or does not respond
+          description: Programs that use it may fail or hang, and its space is unknown. Read `dmesg`, and check the disk
+            and the permissions of the mount point. Repair or unmount the file system.
+      - alert: HostLinkFlapping
+        expr: (changes(network_up{job="ringwatch"}[5m]) >= 4) or (max without (__host__, replica, __replica__,
+          prometheus_replica) (label_replace(label_join(changes(node_network_up{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          >= 4, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) network_up{job="ringwatch"})
+        keep_firing_for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Interface {{ $labels.device }} of {{ $labels.instance }} has gone down or up {{ $value | printf
+            "%.0f" }} times in 5 minutes
+          description: Connections are interrupted. Check the cable, the port of the switch, and `dmesg`.
+      - alert: HostBondDegraded
+        expr: max without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_bonding_slaves{job!="ringwatch"} -
+          node_bonding_active{job!="ringwatch"} > 0, "__host__", "\n", "host_name", "instance", "host"),
+          "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Bond {{ $labels.master }} of {{ $labels.instance }} lacks {{ $value | printf "%.0f" }} of its links
+          description: The bond has lost bandwidth or redundancy. Its file in /proc/net/bonding names the link. Check
+            the cable and the port of the switch.
+  - name: ringwatch-host-limits
+    interval: 1m
+    limit: 10000
+    rules:
+      - alert: HostCpuSaturated
+        expr: (1 - sum without (mode) (avg without (cpu) (rate(cpu_seconds_total{mode="idle", job="ringwatch"}[2m]) or
+          rate(cpu_seconds_total{mode="iowait", job="ringwatch"}[2m]))) > 0.9) or (max without (__host__,
+          replica, __replica__, prometheus_replica) (label_replace(label_join(1 - sum without (mode) (avg
+          without (cpu) (rate(node_cpu_seconds_total{mode="idle", job!="ringwatch"}[5m]) or
+          rate(node_cpu_seconds_total{mode="iowait", job!="ringwatch"}[5m]))) > 0.9, "__host__", "\n",
+          "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) load1{job="ringwatch"})
+        for: 15m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: The CPU of {{ $labels.instance }} is {{ $value | humanizePercentage }} busy
+          description: Programs wait for a core. Stop or move the busiest programs, or add cores.
+      - alert: HostCpuStolen
+        expr: (sum without (mode) (avg without (cpu) (rate(cpu_seconds_total{mode="steal", job="ringwatch"}[2m]))) >
+          0.2) or (max without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(sum without (mode) (avg without (cpu)
+          (rate(node_cpu_seconds_total{mode="steal", job!="ringwatch"}[5m]))) > 0.2, "__host__", "\n",
+          "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) load1{job="ringwatch"})
+        for: 15m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: The hypervisor withholds {{ $value | humanizePercentage }} of the CPU time of {{ $labels.instance }}
+          description: The physical machine is overcommitted, or the guest has used up its CPU credits. Move the guest,
+            or choose a larger type.
+      - alert: HostOverloaded
+        expr: (load5{job="ringwatch"} / count without (cpu, mode) (cpu_seconds_total{mode="idle", job="ringwatch"}) >
+          3) or (max without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_load5{job!="ringwatch"} / count without (cpu, mode)
+          (node_cpu_seconds_total{mode="idle", job!="ringwatch"}) > 3, "__host__", "\n", "host_name",
+          "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) load1{job="ringwatch"})
+        for: 15m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} has a load of {{ $value | printf "%.1f" }} tasks per core
+          description: Tasks queue for a core or a disk. Reduce the concurrency of the programs, or add capacity.
+      - alert: HostMemoryLimitNear
+        expr: memory_limit_used_bytes{job="ringwatch"} / (memory_limit_bytes{job="ringwatch"} > 0) > 0.9
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit
+          description: The kernel kills a process at the limit of the guest's cgroup, however much memory the physical
+            machine has. Reduce the load or raise the limit.
+      - alert: HostSwapNearlyFull
+        expr: (1 - swap_free_bytes{job="ringwatch"} / (swap_total_bytes{job="ringwatch"} > 0) > 0.9 and
+          memory_available_bytes{job="ringwatch"} / memory_total_bytes{job="ringwatch"} < 0.25) or (max
+          without (__host__, replica, __replica__, prometheus_replica) (label_replace(label_join(1 -
+          node_memory_SwapFree_bytes{job!="ringwatch"} / (node_memory_SwapTotal_bytes{job!="ringwatch"} > 0) >
+          0.9 and node_memory_MemAvailable_bytes{job!="ringwatch"} /
+          node_memory_MemTotal_bytes{job!="ringwatch"} < 0.25, "__host__", "\n", "host_name", "instance",
+          "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) swap_total_bytes{job="ringwatch"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its swap space
+          description: Less than a quarter of the memory is available too, so the kernel may soon kill processes. Reduce
+            the load or add memory.
+      - alert: HostMajorFaultsHigh
+        expr: (max without (field) (rate(vmstat_total{field="pgmajfault", job="ringwatch"}[2m]) > 500)) or (max
+          without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(rate(node_vmstat_pgmajfault{job!="ringwatch"}[5m]) > 500, "__host__",
+          "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) vmstat_total{field="pgmajfault", job="ringwatch"})
+        for: 10m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} has {{ $value | printf "%.0f" }} major page faults per second
+          description: Programs wait for pages from swap space or files, because their working set exceeds the memory.
+            Reduce the load or add memory.
+      - alert: HostMemoryStalled
+        expr: (max without (resource, kind) (rate(pressure_stall_seconds_total{resource="memory", kind="full",
+          job="ringwatch"}[2m]) > 0.1)) or (max without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(rate(node_pressure_memory_stalled_seconds_total{job!="ringwatch"}[5m]) >
+          0.1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) pressure_stall_seconds_total{resource="memory", kind="full", job="ringwatch"})
+        for: 5m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: All tasks of {{ $labels.instance }} wait for memory {{ $value | humanizePercentage }} of the time
+          description: The kernel reclaims or swaps pages instead of running programs. Reduce the load or add memory.
+      - alert: HostIoStalled
+        expr: (max without (resource, kind) (rate(pressure_stall_seconds_total{resource="io", kind="full",
+          job="ringwatch"}[2m]) > 0.5)) or (max without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(rate(node_pressure_io_stalled_seconds_total{job!="ringwatch"}[5m]) > 0.5,
+          "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) pressure_stall_seconds_total{resource="io", kind="full", job="ringwatch"})
+        for: 15m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: All tasks of {{ $labels.instance }} wait for I/O {{ $value | humanizePercentage }} of the time
+          description: A disk is overloaded or failing. Find the program with the most I/O, and read `dmesg`.
+      - alert: HostDiskSaturated
+        expr: (rate(disk_io_weighted_seconds_total{job="ringwatch"}[2m]) > 10 and
+          rate(disk_io_seconds_total{job="ringwatch"}[2m]) > 0.9) or (max without (__host__, replica,
+          __replica__, prometheus_replica)
+          (label_replace(label_join(rate(node_disk_io_time_weighted_seconds_total{job!="ringwatch",
+          device!~"(dm-|md|drbd|zd|bcache|loop|ram|zram|fd|sr|nvme[0-9]+c).*|([hsv]d[a-z]+|.*[0-9]p)[0-9]+"}[5m])
+          > 10 and rate(node_disk_io_time_seconds_total{job!="ringwatch",
+          device!~"(dm-|md|drbd|zd|bcache|loop|ram|zram|fd|sr|nvme[0-9]+c).*|([hsv]d[a-z]+|.*[0-9]p)[0-9]+"}[5m])
+          > 0.9, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) disk_io_weighted_seconds_total{job="ringwatch"})
+        for: 15m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Disk {{ $labels.device }} of {{ $labels.instance }} is always busy, with {{ $value | printf "%.0f" }}
+            requests in its queue
+          description: Reads and writes are slow. Find the program with the most I/O, or use a faster disk.
+      - alert: HostOpenFilesNearLimit
+        expr: (open_files{job="ringwatch"} / (open_files_limit{job="ringwatch"} > 0) > 0.8) or (max without (__host__,
+          replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_filefd_allocated{job!="ringwatch"} /
+          (node_filefd_maximum{job!="ringwatch"} > 0) > 0.8, "__host__", "\n", "host_name", "instance",
+          "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) open_files{job="ringwatch"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file handles
+          description: At the limit, no program can open a file or a socket. Restart the program that leaks them, or
+            raise the sysctl `fs.file-max`.
+      - alert: HostInodesNearlyExhausted
+        expr: (filesystem_inodes_free{job="ringwatch"} / (filesystem_inodes{job="ringwatch"} > 0) < 0.1 unless on
+          (job, instance, mountpoint) filesystem_readonly{job="ringwatch"} == 1) or (max without (__host__,
+          replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_filesystem_files_free{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          / (node_filesystem_files{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          > 0) < 0.1 unless on (job, instance, mountpoint) node_filesystem_readonly{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          == 1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) filesystem_inodes{job="ringwatch"})
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: File system {{ $labels.mountpoint }} on {{ $labels.instance }} has {{ $value | humanizePercentage }}
+            of its inodes free
+          description: No file can be created without a free inode, even if there is space. Find the folders with many
+            files with `du --inodes`, and delete files.
+      - alert: HostInodesExhaustedWithinADay
+        expr: (filesystem_inodes_free{job="ringwatch"} / ((filesystem_inodes_free{job="ringwatch"} offset 9m -
+          filesystem_inodes_free{job="ringwatch"}) > 0) * 540 < 86400 and
+          filesystem_inodes_free{job="ringwatch"} / (filesystem_inodes{job="ringwatch"} > 0) < 0.5 unless on
+          (job, instance, mountpoint) filesystem_readonly{job="ringwatch"} == 1) or (max without (__host__,
+          replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_filesystem_files_free{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          / ((node_filesystem_files_free{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          offset 9m - node_filesystem_files_free{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"})
+          > 0) * 540 < 86400 and node_filesystem_files_free{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          / (node_filesystem_files{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          > 0) < 0.5 unless on (job, instance, mountpoint) node_filesystem_readonly{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          == 1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) filesystem_inodes{job="ringwatch"})
+        for: 30m
+        keep_firing_for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: File system {{ $labels.mountpoint }} on {{ $labels.instance }} will have no free inode in {{ $value |
+            humanizeDuration }}
+          description: More than half of the inodes are used, and the estimate extrapolates the last 9 minutes. Find the
+            program that creates the files.
+      - alert: HostPacketErrorsHigh
+        expr: (1 / (1 + rate(network_receive_packets_total{job="ringwatch"}[2m]) /
+          (rate(network_receive_errors_total{job="ringwatch"}[2m]) > 0.1)) > 0.01 or 1 / (1 +
+          rate(network_transmit_packets_total{job="ringwatch"}[2m]) /
+          (rate(network_transmit_errors_total{job="ringwatch"}[2m]) > 0.1)) > 0.01) or (max without (__host__,
+          replica, __replica__, prometheus_replica) (label_replace(label_join(1 / (1 +
+          rate(node_network_receive_packets_total{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          / (rate(node_network_receive_errs_total{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          > 0.1)) > 0.01 or 1 / (1 + rate(node_network_transmit_packets_total{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          / (rate(node_network_transmit_errs_total{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          > 0.1)) > 0.01, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3",
+          "__host__", "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))
+          unless on (instance) network_receive_errors_total{job="ringwatch"})
+        for: 10m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Interface {{ $labels.device }} of {{ $labels.instance }} has errors in {{ $value | humanizePercentage
+            }} of its packets
+          description: Check the cable, the duplex setting and the MTU. `ethtool -S` has the kinds of errors.
+      - alert: HostPacketDropsHigh
+        expr: (1 / (1 + rate(network_receive_packets_total{job="ringwatch"}[2m]) /
+          (rate(network_receive_drops_total{job="ringwatch"}[2m]) > 20)) > 0.02 or 1 / (1 +
+          rate(network_transmit_packets_total{job="ringwatch"}[2m]) /
+          (rate(network_transmit_drops_total{job="ringwatch"}[2m]) > 20)) > 0.02) or (max without (__host__,
+          replica, __replica__, prometheus_replica) (label_replace(label_join(1 / (1 +
+          rate(node_network_receive_packets_total{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          / (rate(node_network_receive_drop_total{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          > 20)) > 0.02 or 1 / (1 + rate(node_network_transmit_packets_total{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          / (rate(node_network_transmit_drop_total{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          > 20)) > 0.02, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) network_receive_drops_total{job="ringwatch"})
+        for: 10m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Interface {{ $labels.device }} of {{ $labels.instance }} drops {{ $value | humanizePercentage }} of
+            its packets
+          description: A queue overflows, or the packets belong to an unknown VLAN or protocol. `ethtool -S` has the
+            causes, and `ethtool -G` enlarges the queues.
+      - alert: HostLinkSaturated
+        expr: (rate(network_receive_bytes_total{job="ringwatch"}[2m]) / (network_speed_bytes{job="ringwatch"} > 0) >
+          0.9 < 1.1 or rate(network_transmit_bytes_total{job="ringwatch"}[2m]) /
+          (network_speed_bytes{job="ringwatch"} > 0) > 0.9 < 1.1) or (max without (__host__, replica,
+          __replica__, prometheus_replica)
+          (label_replace(label_join(rate(node_network_receive_bytes_total{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          / (node_network_speed_bytes{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}
+          > 0) > 0.9 < 1.1 or rate(node_network_transmit_bytes_total{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          / (node_network_speed_bytes{job!="ringwatch",
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}
+          > 0) > 0.9 < 1.1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3",
+          "__host__", "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))
+          unless on (instance) network_receive_bytes_total{job="ringwatch"})
+        for: 15m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Interface {{ $labels.device }} of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of
+            its bandwidth
+          description: Packets queue or are dropped. Reduce the traffic, or use a faster link.
+      - alert: HostConntrackNearlyFull
+        expr: (conntrack_entries{job="ringwatch"} / (conntrack_entries_limit{job="ringwatch"} > 0) > 0.8) or (max
+          without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_nf_conntrack_entries{job!="ringwatch"} /
+          (node_nf_conntrack_entries_limit{job!="ringwatch"} > 0) > 0.8, "__host__", "\n", "host_name",
+          "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) conntrack_entries{job="ringwatch"})
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The connection tracking table of {{ $labels.instance }} is {{ $value | humanizePercentage }} full
+          description: The kernel drops new connections when the table is full. Find their source with `conntrack -L`,
+            or raise the sysctl `net.netfilter.nf_conntrack_max`.
+      - alert: HostListenQueueOverflowing
+        expr: (max without (field) (rate(netstat_total{field="TcpExt_ListenOverflows", job="ringwatch"}[2m]) > 1)) or
+          (max without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(rate(node_netstat_TcpExt_ListenOverflows{job!="ringwatch"}[5m]) > 1,
+          "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) netstat_total{field="TcpExt_ListenOverflows", job="ringwatch"})
+        for: 5m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} drops {{ $value | printf "%.0f" }} TCP connections per second at a full
+            accept queue
+          description: A server accepts connections too slowly. `ss -lnt` shows its full queue. Add workers, or raise
+            its backlog and the sysctl `net.core.somaxconn`.
+      - alert: HostUdpBufferOverflowing
+        expr: (max without (field) (rate(netstat_total{field="Udp_RcvbufErrors", job="ringwatch"}[2m]) > 10)) or (max
+          without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(rate(node_netstat_Udp_RcvbufErrors{job!="ringwatch"}[5m]) > 10,
+          "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) netstat_total{field="Udp_RcvbufErrors", job="ringwatch"})
+        for: 5m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} drops {{ $value | printf "%.0f" }} UDP datagrams per second at a full
+            receive buffer
+          description: A program reads its socket too slowly. `ss -lunmp` shows the drops of each socket. Enlarge its
+            buffer and the sysctl `net.core.rmem_max`.
   - name: ringwatch-agents
     interval: 30s
     limit: 10000

@@ -82,6 +82,7 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
     ...queries,
     ...writes,
     findBlockedHosts: () => parts.availability.findBlockedHosts(),
+    externalUrl: external.externalUrl,
     notifier,
     clock,
     logger,

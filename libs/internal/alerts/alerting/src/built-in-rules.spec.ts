@@ -312,7 +312,11 @@ const NORMAL: readonly (readonly [event: string, change: Scenario])[] = [
   ['a rolling restart', { ringwatch_elections_total: step(17, 17 + 3 * 17), [BROKER_DOWN]: pulse(0, 1, 45) }],
 ];
 
-const TREES = new Map(BUILT_IN_RULES.map(({ expression }) => [expression, parse(expression)]));
+/** Recorded machines test the rules of these groups, in apps/e2e/src/alerts/machines. */
+const MACHINE_GROUPS = ['ringwatch-host-failures', 'ringwatch-host-limits'];
+const RULES = BUILT_IN_RULES.filter(({ group }) => !MACHINE_GROUPS.includes(group));
+
+const TREES = new Map(RULES.map(({ expression }) => [expression, parse(expression)]));
 
 const TIMES = Array.from({ length: END / SAMPLE_EVERY + 1 }, (_, i) => i * SAMPLE_EVERY);
 
@@ -368,7 +372,7 @@ async function firesAt({ expression, intervalMs, forMs }: Rule, source: SeriesSo
 async function firing(change: Scenario): Promise<Record<string, number>> {
   const source = sourceOf(change);
   const times = await Promise.all(
-    BUILT_IN_RULES.map(async (rule) => [rule.name, await firesAt(rule, source)] as const),
+    RULES.map(async (rule) => [rule.name, await firesAt(rule, source)] as const),
   );
   return Object.fromEntries(times.filter(([, seconds]) => seconds < Infinity));
 }
@@ -378,7 +382,7 @@ async function activeAt(seconds: number, change: Scenario): Promise<object[]> {
   const source = sourceOf(change);
   const time = { startMs: seconds * 1_000, endMs: seconds * 1_000, stepMs: 1_000 };
   const active: object[] = [];
-  for (const { name, expression } of BUILT_IN_RULES) {
+  for (const { name, expression } of RULES) {
     const { value } = await evaluate(parse(expression), { source, time });
     for (const { labels } of 'series' in value ? value.series : []) active.push({ name, ...labels });
   }
@@ -418,7 +422,7 @@ describe('the subject of an alert', () => {
 
 describe('the built-in rules', () => {
   test('only the rules about hosts have names that a published rule could have', () => {
-    const names = BUILT_IN_RULES.map(({ name }) => name).filter((name) => !name.startsWith('Ringwatch'));
+    const names = RULES.map(({ name }) => name).filter((name) => !name.startsWith('Ringwatch'));
     expect(names).toEqual(['HostOffline', 'HostDiskNearlyFull', 'HostDiskFullWithinADay', 'HostMemoryLow']);
   });
 
@@ -429,7 +433,8 @@ describe('the built-in rules', () => {
   });
 
   test('every rule has a fault scenario and a unique key', () => {
-    expect(BUILT_IN_RULES.map(({ key }) => key)).toEqual([...new Set(FAULTS.map(([name]) => name))]);
+    expect(RULES.map(({ key }) => key)).toEqual([...new Set(FAULTS.map(([name]) => name))]);
+    expect(new Set(BUILT_IN_RULES.map(({ key }) => key)).size).toBe(BUILT_IN_RULES.length);
   });
 
   test.each(NORMAL)('none fires on %s', async (_event, change) => {

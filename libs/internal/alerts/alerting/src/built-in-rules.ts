@@ -9,7 +9,8 @@
  *    `isolation` restricts them to self-reports.
  * 3. Gauges are read over one minute instead of the lookback of five, so the last values of a stopped process
  *    expire soon. With a `for` of one minute, neither such a value nor a single burst of errors fires a rule.
- * 4. An imported rule replaces the built-in rule of the same name, so new names start with `Ringwatch`.
+ * 4. An imported rule replaces the built-in rule of the same name. Names therefore start with `Ringwatch`, or
+ *    differ from those of published rules. `ringwatch health` lists only the former.
  *
  * Tested by built-in-rules.spec.ts.
  */
@@ -18,9 +19,13 @@ import { ALERTING } from './built-in/alerting.ts';
 import { CLUSTER } from './built-in/cluster.ts';
 import { CONFIGURATION } from './built-in/configuration.ts';
 import { CONNECTION } from './built-in/connection.ts';
-import { MINUTE, SECOND, type Definition } from './built-in/definition.ts';
+import { MINUTE, SECOND, type Definition, type HostTraits } from './built-in/definition.ts';
+import { FILE_SYSTEM_FAILURES, INODES } from './built-in/file-systems.ts';
 import { HEALTH_CHECKS } from './built-in/health-checks.ts';
 import { HISTORY } from './built-in/history.ts';
+import { HOST_FAILURES } from './built-in/host-failures.ts';
+import { HOST_LOAD } from './built-in/host-load.ts';
+import { LINK_FAILURES, NETWORK_LOAD } from './built-in/host-network.ts';
 import { HOST_RESOURCES, HOSTS } from './built-in/hosts.ts';
 import { PERFORMANCE } from './built-in/performance.ts';
 import { PROCESSES } from './built-in/processes.ts';
@@ -48,7 +53,7 @@ function groupOf(
   definitions: readonly Definition[],
   { intervalMs = INTERVAL_MS, isolation = 'system' }: Partial<Pick<Rule, 'intervalMs' | 'isolation'>> = {},
 ): readonly Rule[] {
-  return definitions.map(({ name, expression, forMs, keepFiringForMs = 0, severity, ...annotations }) => ({
+  return definitions.map(({ name, expression, forMs, keepFiringForMs = 0, severity, ...texts }) => ({
     key: name,
     name,
     group,
@@ -57,7 +62,7 @@ function groupOf(
     forMs,
     keepFiringForMs,
     labels: { severity },
-    annotations,
+    annotations: { summary: texts.summary, description: texts.description },
     limit: isolation === 'hosts' ? HOST_ALERTS_MAX : ALERTS_MAX,
     isolation,
     isCapped: true,
@@ -65,9 +70,14 @@ function groupOf(
   }));
 }
 
+const FAILURES = [...HOST_FAILURES, ...FILE_SYSTEM_FAILURES, ...LINK_FAILURES];
+const LIMITS = [...HOST_LOAD, ...INODES, ...NETWORK_LOAD];
+
 export const BUILT_IN_RULES: readonly Rule[] = [
   ...groupOf('ringwatch-hosts', HOSTS, { isolation: 'hosts' }),
   ...groupOf('ringwatch-host-resources', HOST_RESOURCES, { intervalMs: MINUTE, isolation: 'hosts' }),
+  ...groupOf('ringwatch-host-failures', FAILURES, { intervalMs: 30 * SECOND, isolation: 'hosts' }),
+  ...groupOf('ringwatch-host-limits', LIMITS, { intervalMs: MINUTE, isolation: 'hosts' }),
   ...groupOf('ringwatch-agents', AGENTS, { intervalMs: 30 * SECOND, isolation: 'hosts' }),
   ...groupOf('ringwatch-connection', CONNECTION),
   ...groupOf('ringwatch-performance', PERFORMANCE),
@@ -85,4 +95,24 @@ export const BUILT_IN_RULES: readonly Rule[] = [
 
 export function builtInRule(key: string): Rule | undefined {
   return BUILT_IN_RULES.find((rule) => rule.key === key);
+}
+
+const HOST_TRAITS: ReadonlyMap<string, HostTraits> = new Map(
+  [...HOSTS, ...HOST_RESOURCES, ...FAILURES, ...LIMITS, ...AGENTS, ...ALIASES].map(({ name, host = {} }) => [
+    name,
+    host,
+  ]),
+);
+
+/** Undefined for a user's rule. An edited built-in rule keeps its traits while it keeps its isolation. */
+export function hostTraitsOf({ key, isolation }: Pick<Rule, 'key' | 'isolation'>): HostTraits | undefined {
+  return isolation === 'hosts' ? HOST_TRAITS.get(key) : undefined;
+}
+
+/** The names that release 0.4.0 reserved for built-in rules. */
+const RESERVED_KEY = /^Ringwatch|^Host(?:Offline|DiskNearlyFull|DiskFullWithinADay|MemoryLow)$/;
+
+/** Returns true for the key of a built-in rule that a user's rule may have had first. */
+export function isUnreservedKey(key: string): boolean {
+  return !RESERVED_KEY.test(key) && builtInRule(key) !== undefined;
 }

@@ -33,6 +33,7 @@ export {
   type InputPolicy,
 } from './isolation/input-filter.ts';
 export { listTestWarnings, ReceiverTester, untested, type ProcessTest } from './delivery/receiver-tests.ts';
+export { CHART_URL, DATA_MISSING, TOP_CONSUMER } from './rule.ts';
 export { describeProblems } from './rule-document.ts';
 export {
   documentToStore,

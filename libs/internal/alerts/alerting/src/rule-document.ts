@@ -2,6 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { METRIC_NAME, ParseError, typeOf, type Position } from '@ringwatch/promql';
 import { listSelectors, parseBounded } from '@ringwatch/promql/internal';
+import { isUnreservedKey } from './built-in-rules.ts';
 import type { AlertLabels, Rule } from './rule.ts';
 import { compileTemplate, TemplateError } from './template/template.ts';
 
@@ -129,11 +130,17 @@ function listSources(expression: string): string[] {
   );
 }
 
+/** An edit of a built-in rule has its group. A user's rule that merely shares a new name inherits nothing. */
+function findEditedRule(key: string, { group }: RuleDocument, builtIn: readonly Rule[]): Rule | undefined {
+  const namesake = builtIn.find((rule) => rule.key === key);
+  return isUnreservedKey(key) && group !== namesake?.group ? undefined : namesake;
+}
+
 /** Returns the rule of one document, even if it is disabled. */
 export function ruleOf(key: string, document: RuleDocument, defaults: RuleDefaults): Rule {
   const { summary, annotations, record, order, file, queryOffsetMs } = document;
   const isRecording = record !== undefined;
-  const replaced = isRecording ? undefined : defaults.builtIn.find((rule) => rule.key === key);
+  const replaced = isRecording ? undefined : findEditedRule(key, document, defaults.builtIn);
   const { severity = document.severity, ...labels } = document.labels ?? {};
   const broken = describeProblems(document);
   const isolation = broken === '' ? inheritIsolation(document.expression, replaced) : undefined;

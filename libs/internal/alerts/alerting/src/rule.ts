@@ -2,6 +2,11 @@
 
 export type AlertLabels = Readonly<Record<string, string>>;
 
+/** The annotations that the evaluator adds to the built-in alerts about hosts. */
+export const CHART_URL = 'chart_url';
+export const DATA_MISSING = 'data_missing';
+export const TOP_CONSUMER = 'top_consumer';
+
 /** An alerting or recording rule with all defaults applied. */
 export interface Rule {
   /** Unique among all rules: the key of the rule's document, or the name of a built-in rule. */

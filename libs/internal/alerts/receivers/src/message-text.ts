@@ -1,6 +1,12 @@
 /** The parts of a message that all media share. They are plain text, which each medium escapes. */
 import type { AlertNotice } from '@ringwatch/alerting';
-import { commonPairs, type GroupMessage } from '@ringwatch/alerting/internal';
+import {
+  CHART_URL,
+  commonPairs,
+  DATA_MISSING,
+  TOP_CONSUMER,
+  type GroupMessage,
+} from '@ringwatch/alerting/internal';
 
 export interface Section {
   readonly title: string;
@@ -88,14 +94,20 @@ export function listSection(
           )})`;
     const { description = '' } = alert.annotations;
     const isDescribed = hasOwnDescription && !alert.isResolved && description !== summaryOf(alert);
-    const line =
-      show(summaryOf(alert)) + labels + (isDescribed && description ? `\n    ${show(description)}` : '');
+    const notes = [...notesOf(alert), isDescribed ? description : ''].filter((note) => note !== '');
+    const line = [show(summaryOf(alert)) + labels, ...notes.map(show)].join('\n    ');
     length += line.length + '• \n'.length;
     if (length > lengthMax) break;
     lines.push(line);
   }
   if (lines.length < alerts.length) lines.push(`… and ${alerts.length - lines.length} more`);
   return { sharedLabels, lines };
+}
+
+function notesOf({ annotations, isResolved }: AlertNotice): string[] {
+  if (isResolved) return [];
+  const { [TOP_CONSUMER]: consumer = '', [DATA_MISSING]: dataMissing = '' } = annotations;
+  return [consumer && `Top consumer: ${consumer}`, dataMissing];
 }
 
 /** The description and the runbook, if all firing alerts share them. */
@@ -144,10 +156,19 @@ export function linksOf(message: GroupMessage): Link[] {
   const query =
     alertname === undefined ? '' : `?${new URLSearchParams({ find: `alertname=${alertname}` }).toString()}`;
   const links = [
+    ...hostLinksOf(message),
     { text: 'Chart', url: chartUrlOf(message) },
     { text: 'Alerts and silences', url: `${message.externalUrl}/alerts${query}` },
   ];
   return links.filter(({ url }) => url.length <= URL_LENGTH_MAX);
+}
+
+/** The chart of the first alert on its host's page. An annotation cannot link to another site. */
+function hostLinksOf(message: GroupMessage): Link[] {
+  const url = alertsOf(message)[0]?.annotations[CHART_URL] ?? '';
+  const page = `${message.externalUrl}/hosts/`;
+  const isHostPage = url.startsWith(page) && /^[\w%!'()*+.~?&=-]+$/.test(url.slice(page.length));
+  return isHostPage ? [{ text: 'Host', url }] : [];
 }
 
 export function summaryOf({ annotations, labels }: AlertNotice): string {

@@ -3,6 +3,49 @@
 export const SECOND = 1_000;
 export const MINUTE = 60 * SECOND;
 
+/** The charts and tables that the parameter `chart` of a host's page selects. */
+export type HostChart =
+  | 'clock'
+  | 'conntrack'
+  | 'cpu'
+  | 'disk-io'
+  | 'inodes'
+  | 'load'
+  | 'memory'
+  | 'network'
+  | 'network-errors'
+  | 'oom'
+  | 'open-files'
+  | 'pressure'
+  | 'raid'
+  | 'readonly'
+  | 'space'
+  | 'swap'
+  | 'units';
+
+export type ConsumedResource = 'cpu' | 'memory' | 'peak-memory';
+
+/** Keeps the alerts of a file system firing while an expression returns its host and `mountpoint`. */
+export interface MountHold {
+  readonly expression: string;
+  /** The annotation `data_missing` of a held alert, if the rule's data is absent meanwhile. */
+  readonly dataMissing?: string;
+}
+
+/**
+ * What the evaluator adds to the alerts of a rule about hosts, beyond Prometheus' semantics. All such alerts
+ * are held while their host is offline.
+ */
+export interface HostTraits {
+  /** The annotation `chart_url` links to the host's page, at this chart. `page` is the top of the page. */
+  readonly chart?: HostChart | 'page';
+  /** The annotation `top_consumer` names the program that uses the most of this resource. */
+  readonly consumer?: ConsumedResource;
+  readonly mountHolds?: readonly MountHold[];
+  /** The rule reads the results of scrapes, which stay current while the host's exporter is down. */
+  readonly readsScrapeResults?: true;
+}
+
 export interface Definition {
   readonly name: string;
   readonly expression: string;
@@ -12,9 +55,11 @@ export interface Definition {
   readonly summary: string;
   /** The consequence and the remedy. */
   readonly description: string;
+  readonly host?: HostTraits;
 }
 
 export const PERCENT = '{{ $value | humanizePercentage }}';
+export const COUNT = '{{ $value | printf "%.0f" }}';
 export const INSTANCE = '{{ $labels.instance }}';
 /** `ROLE/NAME` of a process. Prometheus has the scraped address instead. */
 export const PROCESS = '{{ $labels.instance | reReplaceAll "^ringwatch-system/" "" }}';

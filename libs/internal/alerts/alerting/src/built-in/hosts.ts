@@ -15,12 +15,13 @@ import {
   type SourceMetrics,
 } from '@ringwatch/host-measures';
 import { INSTANCE, MINUTE, PERCENT, SECOND, type Definition } from './definition.ts';
+import { WHILE_UNWRITABLE } from './file-systems.ts';
 
 /** The only rule whose `ALERTS` series the built-in rules read. */
 export const HOST_OFFLINE = 'HostOffline';
 
 /** Synthetic hosts stop reporting when a demo ends. */
-const AGENT_UP = 'up{job="ringwatch", synthetic!="true"}';
+export const AGENT_UP = 'up{job="ringwatch", synthetic!="true"}';
 const IS_SCRAPED = `(${LAST_SCRAPE}) > bool time() - ${SILENCE_MAX_SECONDS}`;
 /** A machine is up if any sender reaches it. Unlike `max`, `topk` keeps the labels of the target. */
 const EXPORTER_UP = `topk by (instance) (1, ${mergedByHost('max', IS_SCRAPED)})`;
@@ -79,6 +80,7 @@ export const HOSTS: readonly Definition[] = [
       'The host has stopped reporting. Check the machine, its network, and its agent or its node ' +
       'exporter and scraper. If the host was removed on purpose, run `ringwatch hosts retire`, ' +
       'which keeps its history.',
+    host: { chart: 'page' },
   },
   {
     name: 'RingwatchTargetDown',
@@ -92,6 +94,7 @@ export const HOSTS: readonly Definition[] = [
     description:
       'Scrapes of the target fail, so rules about its metrics cannot fire. The agent or Prometheus that ' +
       'scrapes it has the cause. Restart the exporter, or remove the target from the scrape configuration.',
+    host: { readsScrapeResults: true },
   },
   {
     name: 'RingwatchScrapeConfigInvalid',
@@ -113,6 +116,7 @@ export const HOST_RESOURCES: readonly Definition[] = [
     severity: 'critical',
     summary: `File system {{ $labels.mountpoint }} on ${INSTANCE} has ${PERCENT} of its space available`,
     description: 'Writes fail when the file system is full. Delete files or enlarge it.',
+    host: { chart: 'space', mountHolds: WHILE_UNWRITABLE },
   },
   {
     name: 'HostDiskFullWithinADay',
@@ -125,6 +129,7 @@ export const HOST_RESOURCES: readonly Definition[] = [
       '{{ $value | humanizeDuration }}',
     description:
       'The estimate extrapolates the last 10 minutes. Find the growing files, or enlarge the file system.',
+    host: { chart: 'space', mountHolds: WHILE_UNWRITABLE },
   },
   {
     name: 'HostMemoryLow',
@@ -133,5 +138,6 @@ export const HOST_RESOURCES: readonly Definition[] = [
     severity: 'warning',
     summary: `Host ${INSTANCE} has ${PERCENT} of its memory available`,
     description: 'The kernel may soon swap or kill processes. Reduce the load or add memory.',
+    host: { chart: 'memory', consumer: 'memory' },
   },
 ];

@@ -1,9 +1,10 @@
 /** Derives the problems and warnings that `ringwatch health` prints from the firing built-in alerts. */
 import type { RuleAlerts } from '@ringwatch/cluster/internal';
-import { severityOfAlert } from '@ringwatch/health';
+import { severityOfAlert, type Severity } from '@ringwatch/health';
 import { mayBeReportJob } from '@ringwatch/samples/internal';
-import { BUILT_IN_RULES } from '../built-in-rules.ts';
-import { stateOf } from '../rule-state.ts';
+import { BUILT_IN_RULES, isUnreservedKey } from '../built-in-rules.ts';
+import { stateOf, type Alert } from '../rule-state.ts';
+import { DATA_MISSING } from '../rule.ts';
 
 const LINES_PER_RULE_MAX = 10;
 
@@ -11,24 +12,24 @@ const LINES_PER_RULE_MAX = 10;
 type CommittedAlerts = ReadonlyMap<string, Pick<RuleAlerts, 'alerts'>>;
 
 export function listSystemProblems(committed: CommittedAlerts): string[] {
-  return listFiring(committed, (key) => severityOfAlert(key) === 'problem');
+  return listFiring(committed, 'problem');
 }
 
 export function listSystemWarnings(committed: CommittedAlerts): string[] {
-  return listFiring(committed, isWarningRule);
+  return listFiring(committed, 'warning');
 }
 
 export function isWarningRule(key: string): boolean {
   return severityOfAlert(key) === 'warning';
 }
 
-function listFiring(committed: CommittedAlerts, isListed: (key: string) => boolean): string[] {
+function listFiring(committed: CommittedAlerts, severity: Severity): string[] {
   const lines: string[] = [];
   for (const { key } of BUILT_IN_RULES) {
-    if (!isListed(key)) continue;
+    if (severityOfAlert(key) === undefined) continue;
     const alerts = [...(committed.get(key)?.alerts.values() ?? [])];
     const firing = alerts.filter(
-      (alert) => stateOf(alert) === 'firing' && isSystemAlert(key, alert.labels['job']),
+      (alert) => stateOf(alert) === 'firing' && severityOf(key, alert) === severity,
     );
     for (const { annotations } of firing.slice(0, LINES_PER_RULE_MAX))
       lines.push(`${key}: ${annotations['summary'] ?? 'firing'}`);
@@ -36,6 +37,16 @@ function listFiring(committed: CommittedAlerts, isListed: (key: string) => boole
     if (omitted > 0) lines.push(`${key}: ${omitted} more; see ringwatch alerts`);
   }
   return lines;
+}
+
+/**
+ * Scripts depend on the exit status of `ringwatch health`. An alert that only lasts because its host is
+ * offline is therefore not listed, and the failure of a rule that release 0.4.0 lacks is only a warning.
+ */
+function severityOf(key: string, { labels, annotations }: Alert): Severity | undefined {
+  if (!isSystemAlert(key, labels['job']) || DATA_MISSING in annotations) return undefined;
+  const isAboutNewRule = key.startsWith('RingwatchRule') && isUnreservedKey(labels['rule'] ?? '');
+  return isAboutNewRule ? 'warning' : severityOfAlert(key);
 }
 
 /** For a scraped machine, `HostOffline` replaces `RingwatchTargetDown`. */

@@ -6,7 +6,7 @@
  */
 import type { AlertOrigin, AlertsChange } from '@ringwatch/cluster/internal';
 import type { Alert, Alerts } from '../rule-state.ts';
-import type { Rule } from '../rule.ts';
+import { DATA_MISSING, type Rule } from '../rule.ts';
 import { AlertBudget, type AlertLimits } from './alert-budget.ts';
 import type { AlertLog } from './ports.ts';
 
@@ -87,7 +87,7 @@ export class AlertStore {
     for (const [id, { labels }] of committed?.alerts ?? NO_ALERTS)
       if (!alerts.has(id)) changeWithCapacity(jsonBytesOf(labels)).remove.push(labels);
     for (const [id, alert] of alerts) {
-      if (hasSameTimes(alert, committed?.alerts.get(id))) continue;
+      if (hasSameState(alert, committed?.alerts.get(id))) continue;
       const { isReported: _isReported, hostId: _hostId, ...stored } = alert;
       changeWithCapacity(jsonBytesOf(stored)).set.push(stored);
     }
@@ -96,13 +96,14 @@ export class AlertStore {
   }
 }
 
-/** Two versions of an alert have the same times unless a transition lies between them. */
-function hasSameTimes(alert: Alert, other: Alert | undefined): boolean {
+/** Two versions of an alert differ in state after a transition, and after the start or the end of a hold. */
+function hasSameState(alert: Alert, other: Alert | undefined): boolean {
   return (
     alert.activeAtMs === other?.activeAtMs &&
     alert.firedAtMs === other.firedAtMs &&
     alert.keepFiringSinceMs === other.keepFiringSinceMs &&
-    alert.resolvedAtMs === other.resolvedAtMs
+    alert.resolvedAtMs === other.resolvedAtMs &&
+    DATA_MISSING in alert.annotations === DATA_MISSING in other.annotations
   );
 }
 

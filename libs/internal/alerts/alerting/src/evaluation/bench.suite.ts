@@ -44,7 +44,7 @@ export class Bench {
   blocked: string[] = [];
   isConfigured = true;
   durationMsOf = (_expression: string): number => 1;
-  samplesOf = (_query: RuleQuery): RuleSample[] =>
+  samplesOf = (_query: RuleQuery): RuleSample[] | Promise<RuleSample[]> =>
     this.hosts.map((instance) => ({ labels: { instance }, value: 7 }));
   /** Runs before each write, and can delay or fail it. */
   beforeWrite = (): Promise<void> => sleep(this.clock, 1);
@@ -64,7 +64,7 @@ export class Bench {
     const query = async (request: RuleQuery) => {
       this.queries.push(request);
       await sleep(clock, this.durationMsOf(request.expression));
-      const samples = this.samplesOf(request);
+      const samples = await this.samplesOf(request);
       const runQuery = async (expression: string) => this.samplesOf({ ...request, expression });
       const context = { runQuery, compile: compileTemplate, checkpoint: () => undefined };
       const expansions = await expandTemplates(request.templates, samples, context);

@@ -10,6 +10,8 @@ import { AlertSender } from './alert-sender.ts';
 import { ALERT_LIMITS, type AlertLimits } from './alert-budget.ts';
 import { AlertStore } from './alert-store.ts';
 import { templatesOf } from './expansion.ts';
+import type { HostAlerts } from './host-alerts.ts';
+import { HostQueries } from './host-queries.ts';
 import type { AlertLog, RuleQuery, RuleQueryResult, RuleSource, WriteSamples } from './ports.ts';
 import { QueryDispatcher, type DispatchOptions } from './query-dispatcher.ts';
 import { QuerySlots } from './query-slots.ts';
@@ -34,6 +36,8 @@ export interface EvaluatorOptions extends DispatchOptions {
   readonly notifier: Pick<Notifier, 'send' | 'clear'>;
   readonly limits?: AlertLimits;
   readonly findBlockedHosts?: FindBlockedHosts;
+  /** @internal The dashboard's URL without a final slash, for the links of alerts. */
+  readonly externalUrl?: string | undefined;
 }
 
 /** Counts of rule evaluations. `failed` includes the evaluations with a partial result. */
@@ -58,6 +62,8 @@ interface QueryOutcome extends RuleQuery {
   /** The monotonic time at which the query started. */
   readonly startMs: number;
   readonly result: RuleQueryResult | Fault;
+  /** For a built-in rule about hosts, which shares its query with no other rule. */
+  readonly hosts?: HostAlerts | undefined;
 }
 
 export class LeaderTerm {
@@ -69,6 +75,7 @@ export class LeaderTerm {
   readonly #sender: AlertSender;
   readonly #series: RuleSeries;
   readonly #dispatcher: QueryDispatcher;
+  readonly #hostQueries: HostQueries;
   readonly #slots = new QuerySlots();
   /** The tasks that are queued or being evaluated. */
   readonly #running = new Set<string>();
@@ -89,6 +96,7 @@ export class LeaderTerm {
     this.store = new AlertStore(log, limits);
     this.#runner = new RuleRunner(this.store, source, clock, this.#end.signal, options.findBlockedHosts);
     this.#dispatcher = new QueryDispatcher(options, this.#end.signal);
+    this.#hostQueries = new HostQueries(this.store, this.#schedule, options, this.#end.signal);
     this.#sender = new AlertSender(this.store);
     this.#series = new RuleSeries(this.store, options, counts);
   }
@@ -187,8 +195,9 @@ export class LeaderTerm {
       return { ...request, rules, startMs, result: new Fault('unavailable', 'the term has ended') };
     const result = await this.#dispatcher.run(rules[0], request);
     if (this.#schedule.ruleOf(rules[0].key) === undefined) this.#dispatcher.removeRule(rules[0].key);
+    const hosts = result instanceof Error ? undefined : await this.#hostQueries.run(rules[0], timeMs, result);
     this.#slots.recordDuration(expression, clock.monotonicMs() - startMs);
-    return { ...request, rules, startMs, result };
+    return { ...request, rules, startMs, result, hosts };
   }
 
   #isolate(rule: Rule): Pick<RuleQuery, 'isolation' | 'alertDigests'> {
@@ -212,7 +221,9 @@ export class LeaderTerm {
       if (rule?.expression !== expression || rule.broken !== undefined || this.#writing.has(key)) continue;
       if (!acceptsResultOf(rule, queried)) continue;
       const fault =
-        result instanceof Error ? result : await this.#apply(rule, timeMs, result, unrecorded).catch(toFault);
+        result instanceof Error
+          ? result
+          : await this.#apply(rule, outcome, result, unrecorded).catch(toFault);
       const samplesRead = result instanceof Error ? undefined : result.samplesRead;
       this.#record(key, {
         expression,
@@ -230,13 +241,14 @@ export class LeaderTerm {
 
   async #apply(
     rule: Rule,
-    timeMs: number,
+    { timeMs, hosts }: QueryOutcome,
     queried: RuleQueryResult,
     unrecorded: ReadonlySet<string>,
   ): Promise<undefined> {
-    const result = { ...queried, gaps: [...queried.gaps, ...unrecordedGaps(rule.expression, unrecorded)] };
+    const gaps = [...queried.gaps, ...unrecordedGaps(rule.expression, unrecorded), ...(hosts?.gaps ?? [])];
+    const result = { ...queried, gaps };
     if (rule.isRecording) return this.#series.record(rule, timeMs - (rule.queryOffsetMs ?? 0), result);
-    return this.#write(rule.key, () => this.#runner.apply(rule, timeMs, result));
+    return this.#write(rule.key, () => this.#runner.apply(rule, timeMs, result, hosts));
   }
 
   async #write(key: string, write: () => Promise<void>): Promise<undefined> {

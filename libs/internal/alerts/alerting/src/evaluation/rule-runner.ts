@@ -1,6 +1,6 @@
 /**
  * Applies query results to the alerts of rules during one leadership term, and decides when an alert's
- * absence from a result may end it. An alert is held, which means that it stays as it is, in three cases:
+ * absence from a result may end it. An alert is held, which means that it stays as it is, in four cases:
  *
  * 1. The result is partial or truncated. It can still raise alerts, because outages cause such results.
  *    In a rule with the isolation `hosts`, a truncation holds only the alerts of the affected hosts.
@@ -8,6 +8,7 @@
  *    have delivered their buffered reports yet. The result may be outdated, so it does not fire either.
  * 3. The alert comes from a definition of the rule that this broker lacks, and its configuration may be
  *    stale.
+ * 4. The alert is a built-in alert about a host, and {@link HostAlerts} holds it.
  */
 import { xxh32 } from '@ringwatch/hash-ring';
 import { Fault, type Clock } from '@ringwatch/kernel';
@@ -17,6 +18,7 @@ import type { Rule } from '../rule.ts';
 import type { AlertStore, RuleRecord } from './alert-store.ts';
 import { BlockedHosts, type FindBlockedHosts } from './blocked-hosts.ts';
 import { lookupOf } from './expansion.ts';
+import type { HostAlerts } from './host-alerts.ts';
 import type { RuleQueryResult, RuleSource } from './ports.ts';
 import { truncateResult } from './truncation.ts';
 
@@ -41,7 +43,7 @@ export class RuleRunner {
   }
 
   /** @throws {Fault} if the evaluation failed, or after it was applied if it could resolve nothing. */
-  async apply(rule: Rule, timeMs: number, result: RuleQueryResult): Promise<void> {
+  async apply(rule: Rule, timeMs: number, result: RuleQueryResult, hosts?: HostAlerts): Promise<void> {
     const { gaps, expansions } = result;
     const { samples, mayOmit, fault: truncation } = truncateResult(rule, result);
     const { key, expression } = rule;
@@ -50,10 +52,16 @@ export class RuleRunner {
     const before = this.store.read(key);
     const isStale = before !== undefined && before.definition !== definition && !this.source.isCurrent(key);
     const inherited = this.#inheritedOf(key)?.alerts;
-    const isUnconfirmed = (id: string): boolean => inherited?.has(id) === true;
-    const isHeld = (id: string): boolean =>
-      gaps.length > 0 || isStale || isUnconfirmed(id) || mayOmit(before?.alerts.get(id) as Alert);
     const known = before?.alerts ?? new Map<string, Alert>();
+    const alertOf = (id: string): Alert => known.get(id) as Alert;
+    const isInherited = (id: string): boolean => inherited?.has(id) === true;
+    const isUnconfirmed = (id: string): boolean => isInherited(id) || hosts?.isSilent(alertOf(id)) === true;
+    const isHeld = (id: string): boolean =>
+      gaps.length > 0 ||
+      isStale ||
+      isInherited(id) ||
+      mayOmit(alertOf(id)) ||
+      hosts?.isHeld(alertOf(id)) === true;
     const stepped = stepRule(rule, known, {
       timeMs,
       samples,
@@ -61,7 +69,8 @@ export class RuleRunner {
       isHeld,
       isUnconfirmed,
     });
-    const alerts = key === HOST_OFFLINE ? this.#blockedHosts.omitFrom(known, stepped, timeMs) : stepped;
+    const raised = key === HOST_OFFLINE ? this.#blockedHosts.omitFrom(known, stepped, timeMs) : stepped;
+    const alerts = hosts?.annotate(known, raised) ?? raised;
     const origin = isStale ? originOf(before) : { expression, definition };
     await this.store.write(key, origin, alerts, this.signal);
     if (truncation !== undefined) throw truncation;

@@ -11,6 +11,10 @@ import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
 export const SENDER = 'a-sender';
 /** Seconds before the evaluation. They serve the offsets and ranges of the rules. */
 const AGES = [560, 40, 10];
+/** The troubled hosts have more samples, for the rules about rates and changes. */
+const TROUBLED_AGES = [560, 130, 100, 70, 40, 10];
+const COUNTER_RATE = 1_000;
+const REMOUNTED = { __name__: 'filesystem_readonly', mountpoint: '/remounted' };
 const VALUES = [0, 0, 1, 1, 5, 1e12];
 const NAMES = [
   'severity',
@@ -47,9 +51,14 @@ const HOST_INPUTS = listInputs('hosts');
 const MEASUREMENTS = HOST_INPUTS.filter(({ __name__: name }) => name !== 'ALERTS');
 
 /** Values that make every rule about hosts fire. */
-function troubledValue({ __name__: name = '' }: Labels, age: number): number {
-  if (/^up$|valid|readonly/.test(name)) return 0;
-  return /size|total/i.test(name) ? 1e6 : age;
+function troubledValue({ __name__: name = '', mode, mountpoint }: Labels, age: number): number {
+  if (mountpoint === REMOUNTED.mountpoint) return Number(age < 60);
+  if (/^up$|valid|readonly|sync_status/.test(name) || mode === 'idle' || mode === 'iowait') return 0;
+  if (/_error$|unit_state/.test(name)) return 1;
+  if (/network_up/.test(name)) return Math.floor(age / 30) % 2;
+  if (/_total$|vmstat|netstat/.test(name)) return (1_000 - age) * COUNTER_RATE;
+  if (/speed/.test(name)) return COUNTER_RATE;
+  return /size|total|required|slaves|_(?:inodes|files)$/i.test(name) && name !== 'open_files' ? 1e6 : age;
 }
 
 export class IsolationScenario {
@@ -64,10 +73,14 @@ export class IsolationScenario {
   async fill(): Promise<void> {
     for (const role of ['broker', 'gateway', 'config-sync'])
       await this.#report(`ringwatch-system/${role}/a`, SYSTEM_INPUTS, () => this.#pick(VALUES));
-    await this.#report('db-1', MEASUREMENTS, troubledValue);
+    await this.#report('db-1', [...MEASUREMENTS, REMOUNTED], troubledValue, TROUBLED_AGES);
     const exported = MEASUREMENTS.filter(({ __name__: name = '' }) => /^(up|node_)/.test(name));
     const scraped = exported.map((labels) => ({ ...labels, job: 'node', instance: 'db-2:9100' }));
-    await this.write([...scraped, { __name__: 'up', job: 'sql', instance: 'pod-7:9187' }]);
+    await this.write(
+      [...scraped, { __name__: 'up', job: 'sql', instance: 'pod-7:9187' }],
+      troubledValue,
+      TROUBLED_AGES,
+    );
   }
 
   async disrupt(disruption: Disruption): Promise<void> {
@@ -129,8 +142,13 @@ export class IsolationScenario {
     }
   }
 
-  async #report(hostId: string, series: readonly Labels[], valueOf: typeof troubledValue): Promise<void> {
-    for (const age of AGES) {
+  async #report(
+    hostId: string,
+    series: readonly Labels[],
+    valueOf: typeof troubledValue,
+    ages = AGES,
+  ): Promise<void> {
+    for (const age of ages) {
       const metrics: Record<string, number> = {};
       for (const all of series) {
         const { __name__: name = '', ...labels } = all;

@@ -1,0 +1,182 @@
+import { describe, expect, test } from 'vitest';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
+import { BUILT_IN_RULES, builtInRule } from '../built-in-rules.ts';
+import { documentOf, ruleOf } from '../rule-document.ts';
+import { stateOf } from '../rule-state.ts';
+import type { Rule } from '../rule.ts';
+import { HostBench, type Sample } from './host-bench.suite.ts';
+import { Machine, runHostModel, type MachineKind } from './host-model.suite.ts';
+import { LISTED_HOSTS_MAX } from './top-consumers.ts';
+
+const MINUTE = 60_000;
+const DISK = 'HostDiskNearlyFull';
+const KINDS: readonly MachineKind[] = ['agent', 'failing exporter', 'silent exporter'];
+const LONG = { timeout: 120_000 };
+
+const statesOf = (hosts: HostBench, key: string): string[] => hosts.active(key).map(stateOf);
+
+function fullDisk(kind: MachineKind, rules: readonly (string | Rule)[]): [Machine, HostBench] {
+  const machine = new Machine('db-1', kind);
+  machine.isFull = true;
+  return [machine, new HostBench(rules, () => machine.read())];
+}
+
+describe('the model of machines', () => {
+  test.each(seedList('HOST_SEEDS', { quick: 2, full: 40 }))('holds with seed %i', LONG, async (seed) => {
+    await expect(runHostModel(seed, 60)).resolves.toBeUndefined();
+  });
+
+  const ALERTS = 'evaluation/host-alerts.ts';
+  test.each([
+    [ALERTS, 'return this.isSilent(alert) || ', 'return ', 'resolved while'],
+    [ALERTS, ' || this.#isReturning(alert) || ', ' || ', 'HostServiceFailed resolved while'],
+    [ALERTS, ' || this.#mounts.has(mountOf(alert))', '', 'resolved while'],
+    [ALERTS, 'sample.value === SILENT &&', 'false &&', 'resolved while'],
+    [ALERTS, 'for (const alert of offline)', 'for (const alert of [])', 'exporter: .* resolved while'],
+    [
+      ALERTS,
+      '...own } = alert.annotations',
+      '} = alert.annotations; const own = alert.annotations',
+      'wrong data_missing',
+    ],
+    ['evaluation/alert-store.ts', 'in other.annotations', 'in alert.annotations', 'wrong data_missing'],
+    ['evaluation/host-queries.ts', "isolation: 'hosts',", '', 'outlasts its trouble'],
+  ] as const)(
+    'finds a planted bug in %s: %s',
+    { ...LONG, tags: ['full'] },
+    async (file, from, to, violation) => {
+      const planted = await importWithBug<{ runHostModel: typeof runHostModel }>(
+        new URL('..', import.meta.url),
+        [file, from, to],
+        'evaluation/host-model.suite.ts',
+      );
+      const runSeeds = async (): Promise<void> => {
+        for (let seed = 1; seed <= 20; seed++) await planted.runHostModel(seed, 60);
+      };
+      await expect(runSeeds()).rejects.toThrow(new RegExp(violation));
+    },
+  );
+});
+
+describe('a host that dies', () => {
+  test.each(KINDS)('does not fire its pending alert (%s)', async (kind) => {
+    const [machine, hosts] = fullDisk(kind, ['HostOffline', DISK]);
+    machine.isFull = false;
+    await hosts.run(10 * MINUTE);
+    machine.isFull = true;
+    while (hosts.active(DISK).length === 0) await hosts.run(1);
+    machine.setAlive(false);
+    await hosts.run(8 * MINUTE);
+    expect(hosts.bench.sent.filter(({ labels }) => labels['alertname'] === DISK)).toEqual([]);
+  });
+
+  test("resolves a user's copy of the rule, as in Prometheus", async () => {
+    const own = ruleOf('Own', documentOf({ ...builtInRule(DISK)!, name: 'Own', key: 'Own' }), {
+      builtIn: BUILT_IN_RULES,
+    });
+    const [machine, hosts] = fullDisk('agent', ['HostOffline', DISK, own]);
+    await hosts.run(4 * MINUTE);
+    expect(Object.keys(hosts.active('Own')[0]?.annotations ?? {})).toEqual(['summary', 'description']);
+    machine.setAlive(false);
+    await hosts.run(7 * MINUTE);
+    expect(statesOf(hosts, 'Own')).toEqual([]);
+    expect(statesOf(hosts, DISK)).toEqual(['firing']);
+  });
+
+  test('resolves its alerts if HostOffline is disabled', async () => {
+    const [machine, hosts] = fullDisk('agent', [DISK]);
+    await hosts.run(4 * MINUTE);
+    machine.setAlive(false);
+    await hosts.run(7 * MINUTE);
+    expect(statesOf(hosts, DISK)).toEqual([]);
+  });
+
+  test('keeps the alert of a target that was down before', async () => {
+    const machine = new Machine('db-1', 'agent');
+    const target: Sample = [{ __name__: 'up', job: 'sql', instance: 'db-1:9104' }, 0];
+    const hosts = new HostBench(['HostOffline', 'RingwatchTargetDown'], () => [...machine.read(), target]);
+    await hosts.run(2 * MINUTE);
+    machine.setAlive(false);
+    await hosts.run(7 * MINUTE);
+    expect(hosts.active('RingwatchTargetDown')).toMatchObject([
+      { annotations: { data_missing: expect.stringContaining('has stopped reporting') } },
+    ]);
+  });
+});
+
+test('a mount that has always been read-only raises no alert', async () => {
+  const [machine, hosts] = fullDisk('agent', [DISK, 'HostFilesystemBecameReadOnly']);
+  machine.mount = 'read-only';
+  await hosts.run(4 * MINUTE);
+  expect(hosts.bench.sent).toEqual([]);
+});
+
+test('a failed query of a hold resolves nothing, and fails the rule', async () => {
+  const key = 'HostFilesystemBecameReadOnly';
+  const [machine, hosts] = fullDisk('agent', [key]);
+  await hosts.run(MINUTE);
+  machine.mount = 'read-only';
+  await hosts.run(12 * MINUTE);
+  const { samplesOf } = hosts.bench;
+  hosts.bench.samplesOf = (query) =>
+    query.templates.length > 0 ? samplesOf(query) : Promise.reject(new Error('timed out'));
+  await hosts.run(MINUTE);
+  expect(statesOf(hosts, key)).toEqual(['firing']);
+  expect(hosts.bench.reasons).toEqual(['partial_result']);
+});
+
+describe("a user's rule with the key of a new built-in rule", () => {
+  const key = 'HostServiceFailed';
+  const defaults = { builtIn: BUILT_IN_RULES };
+
+  test('inherits nothing', () => {
+    const document = { expression: builtInRule(key)!.expression, severity: 'info' } as const;
+    expect(ruleOf(key, document, defaults)).toEqual(ruleOf(key, document, { builtIn: [] }));
+  });
+
+  test('keeps the isolation if it is an edit of that rule', () => {
+    expect(ruleOf(key, { ...documentOf(builtInRule(key)!), forMs: 1 }, defaults).isolation).toBe('hosts');
+  });
+});
+
+describe('the annotations of a memory alert', () => {
+  const key = 'HostMemoryLow';
+  const MIB = 2 ** 20;
+
+  function lowMemory(instance: string, hasPrograms = true): Sample[] {
+    const of = (name: string, more = {}) => ({ __name__: name, job: 'ringwatch', instance, ...more });
+    const programs: Sample[] = [
+      [of('program_resident_bytes', { program: 'sshd', user: 'root' }), 8 * MIB],
+      [of('program_resident_bytes', { program: 'python3 export.py', user: 'billing' }), 812 * MIB],
+    ];
+    return [
+      [of('memory_total_bytes'), 100],
+      [of('memory_available_bytes'), 5],
+      [of('process_group_resident_bytes', { name: 'python3' }), 1_536 * MIB],
+      ...(hasPrograms ? programs : []),
+    ];
+  }
+
+  test('name the top program, or the process group of an older agent, and link to the chart', async () => {
+    const hosts = new HostBench([key], () => [...lowMemory('a/b (1)"'), ...lowMemory('old', false)]);
+    await hosts.run(MINUTE);
+    const [current, old] = hosts.active(key);
+    expect(current?.annotations['top_consumer']).toBe('python3 export.py (user billing), 812 MiB');
+    expect(current?.annotations['chart_url']).toBe('/hosts/?range=1h&chart=memory&id=a%2Fb+%281%29%22');
+    expect(old?.annotations['top_consumer']).toBe('python3, 1.5 GiB');
+    expect(old?.annotations['chart_url']).toBe('/hosts/old?range=1h&chart=memory');
+    expect(old?.labels).toEqual({ alertname: key, instance: 'old', job: 'ringwatch', severity: 'warning' });
+  });
+
+  test('cost one query for any number of hosts', async () => {
+    const ids = Array.from({ length: LISTED_HOSTS_MAX + 1 }, (_, i) => `web-${i}`);
+    const hosts = new HostBench([key], () => ids.flatMap((id) => lowMemory(id)));
+    await hosts.run(1);
+    await hosts.bench.after(100);
+    expect(hosts.bench.queries).toHaveLength(2);
+    expect(hosts.active(key).filter(({ annotations }) => 'top_consumer' in annotations)).toHaveLength(
+      ids.length,
+    );
+  });
+});

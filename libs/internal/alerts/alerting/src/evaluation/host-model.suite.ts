@@ -1,0 +1,171 @@
+/**
+ * A seeded model of machines whose troubles begin and end, while they die, return, remount their disks and
+ * are retired, and while the rules' leader changes. It throws at the first violated invariant.
+ */
+import { randomBelow } from '@ringwatch/kernel';
+import { SeededRandom } from '@ringwatch/kernel/fake';
+import type { Labels } from '@ringwatch/promql';
+import { stateOf } from '../rule-state.ts';
+import { DATA_MISSING } from '../rule.ts';
+import { HostBench, STEP_MS, type Sample } from './host-bench.suite.ts';
+
+const MINUTE = 60_000;
+const DISK = 'HostDiskNearlyFull';
+const UNIT = 'HostServiceFailed';
+const READ_ONLY = 'HostFilesystemBecameReadOnly';
+const RULES = [DISK, UNIT, READ_ONLY];
+/** An alert fires or resolves within this time of a change, if its host reports. */
+const SETTLE_MS = 4.5 * MINUTE;
+/** An agent's extra series follow its base series by this time. */
+const EXTRA_DELAY_MS = MINUTE;
+
+/** An exporter's scrapes fail, with staleness markers, or its sender stops. */
+export type MachineKind = 'agent' | 'failing exporter' | 'silent exporter';
+
+export class Machine {
+  isAlive = true;
+  isFull = false;
+  hasFailedUnit = false;
+  mount: 'writable' | 'read-only' | 'failing' = 'writable';
+  /** The time since the machine's last start or death. */
+  ageMs = EXTRA_DELAY_MS;
+  #previous: readonly Sample[] = [];
+
+  constructor(
+    readonly id: string,
+    readonly kind: MachineKind,
+  ) {}
+
+  setAlive(isAlive: boolean): void {
+    this.isAlive = isAlive;
+    this.ageMs = 0;
+  }
+
+  read(): Sample[] {
+    const current = this.isAlive ? this.#measure() : [];
+    const keys = new Set(current.map(([labels]) => JSON.stringify(labels)));
+    const hasMarkers = this.kind === 'failing exporter' || (this.kind !== 'agent' && this.isAlive);
+    const ended = this.#previous.filter(([labels]) => hasMarkers && !keys.has(JSON.stringify(labels)));
+    const up =
+      this.isAlive || this.kind !== 'silent exporter' ? [this.#sample('up', Number(this.isAlive))] : [];
+    this.#previous = current;
+    this.ageMs += STEP_MS;
+    return [...up, ...current, ...ended.map(([labels]): Sample => [labels, 'stale'])];
+  }
+
+  #measure(): Sample[] {
+    const isAgent = this.kind === 'agent';
+    const mount = { mountpoint: '/data', fstype: 'ext4' };
+    const metrics: [string, number, Labels?][] = [
+      ['load1', 1],
+      ['filesystem_readonly', Number(this.mount === 'read-only'), mount],
+      ['filesystem_device_error', Number(this.mount === 'failing'), mount],
+    ];
+    if (this.mount !== 'failing') {
+      metrics.push(['filesystem_size_bytes', 100, mount]);
+      metrics.push([
+        isAgent ? 'filesystem_available_bytes' : 'filesystem_avail_bytes',
+        this.isFull ? 1 : 50,
+        mount,
+      ]);
+    }
+    if (!isAgent || this.ageMs >= EXTRA_DELAY_MS)
+      metrics.push([
+        'systemd_unit_state',
+        Number(this.hasFailedUnit),
+        { name: 'a.service', state: 'failed' },
+      ]);
+    return metrics.map(([name, value, labels]) =>
+      this.#sample(isAgent ? name : `node_${name}`, value, labels),
+    );
+  }
+
+  #sample(name: string, value: number, labels: Labels = {}): Sample {
+    const target =
+      this.kind === 'agent'
+        ? { job: 'ringwatch', instance: this.id }
+        : { job: 'node', instance: `${this.id}:9100` };
+    return [{ __name__: name, ...target, ...labels }, value];
+  }
+}
+
+interface Subject {
+  readonly machine: Machine;
+  /** The time of the machine's last event. */
+  changedAtMs: number;
+  /** The rules whose alerts fired after the previous step. */
+  firing: ReadonlySet<string>;
+}
+
+export async function runHostModel(seed: number, minutes: number): Promise<void> {
+  const random = new SeededRandom(seed);
+  const kinds: readonly MachineKind[] = ['agent', 'agent', 'agent', 'failing exporter', 'silent exporter'];
+  const subjects = kinds.map((kind, i): Subject => {
+    return { machine: new Machine(`m${i}`, kind), changedAtMs: 0, firing: new Set() };
+  });
+  const hosts = new HostBench(['HostOffline', ...RULES], () =>
+    subjects.flatMap(({ machine }) => machine.read()),
+  );
+  await hosts.run(MINUTE);
+  let electedAtMs = 0;
+  for (let nowMs = 0; nowMs < minutes * MINUTE; nowMs += STEP_MS) {
+    for (const subject of subjects) {
+      const isSettled = nowMs - subject.changedAtMs > SETTLE_MS;
+      if (isSettled && randomBelow(random, 5) === 0) change(subject, nowMs, randomBelow(random, 10), hosts);
+    }
+    if (nowMs - electedAtMs > SETTLE_MS && randomBelow(random, 8) === 0) {
+      hosts.bench.evaluator.stop();
+      hosts.bench.startLeader();
+      electedAtMs = nowMs;
+    }
+    await hosts.run(STEP_MS);
+    for (const subject of subjects) {
+      const violation = findViolation(subject, nowMs - subject.changedAtMs, hosts);
+      if (violation === undefined) continue;
+      throw new Error(`seed ${seed}, minute ${nowMs / MINUTE}, ${subject.machine.kind}: ${violation}`);
+    }
+  }
+}
+
+function change(subject: Subject, nowMs: number, choice: number, hosts: HostBench): void {
+  const { machine } = subject;
+  if (!machine.isAlive && choice < 5) return;
+  subject.changedAtMs = nowMs;
+  if (!machine.isAlive && choice === 9) hosts.retired.add(machine.id);
+  else if (!machine.isAlive || choice < 3) machine.setAlive(!machine.isAlive);
+  else if (machine.mount !== 'writable') machine.mount = 'writable';
+  else if (machine.isFull && choice < 8) machine.mount = choice < 6 ? 'read-only' : 'failing';
+  else if (choice < 7 || machine.isFull) machine.isFull = !machine.isFull;
+  else machine.hasFailedUnit = !machine.hasFailedUnit;
+  // Retirement forgets the holds, so the machine returns repaired.
+  if (hosts.retired.has(machine.id)) machine.mount = 'writable';
+  if (machine.isAlive) hosts.retired.delete(machine.id);
+}
+
+function findViolation(subject: Subject, quietMs: number, hosts: HostBench): string | undefined {
+  const { machine, firing: before } = subject;
+  const troubles = {
+    [DISK]: machine.isFull,
+    [UNIT]: machine.hasFailedUnit,
+    [READ_ONLY]: machine.mount === 'read-only',
+  };
+  const isRetired = hosts.retired.has(machine.id);
+  const isSettled = quietMs >= SETTLE_MS;
+  const firing = new Set<string>();
+  subject.firing = firing;
+  for (const [rule, hasTrouble] of Object.entries(troubles)) {
+    const alerts = hosts.active(rule).filter(({ labels }) => labels['instance'] === machine.id);
+    const alert = alerts.find((each) => stateOf(each) === 'firing');
+    if (alert !== undefined) firing.add(rule);
+    const mustFire = hasTrouble && !isRetired;
+    if (mustFire && before.has(rule) && alert === undefined)
+      return `${rule} resolved while its trouble lasts`;
+    if (!isSettled) continue;
+    if (mustFire && machine.isAlive && alert === undefined) return `${rule} did not fire`;
+    if (!mustFire && alert !== undefined) return `${rule} outlasts its trouble`;
+    const lacksData = !machine.isAlive || (rule === DISK && machine.mount === 'failing');
+    if (alert !== undefined && DATA_MISSING in alert.annotations !== lacksData)
+      return `${rule} has a wrong data_missing`;
+  }
+  return undefined;
+}
