@@ -85,6 +85,7 @@ export class Agent {
       networkFilesystems: config.networkFilesystems,
       disabledSources: config.disableSource,
       textfileDir: config.textfileDir,
+      dockerSocket: config.dockerSocket,
     });
     const labels = labelsOf(config.label, detectLabels());
     this.#own = new ReportBuilder({ hostId, labels, intervalMs });

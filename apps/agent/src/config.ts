@@ -86,6 +86,10 @@ export const agentConfig = z.object({
     .min(1)
     .optional()
     .describe('Folder of *.prom files (Prometheus text format) whose series are added to the reports'),
+  dockerSocket: z.string().min(1).optional().meta({
+    description: "Socket of the Docker Engine API, for containers' names; access to it is equivalent to root",
+    defaultText: 'no socket is used',
+  }),
   disableSource: z
     .array(z.enum(OPTIONAL_SOURCES))
     .default([])

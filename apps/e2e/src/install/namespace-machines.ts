@@ -26,6 +26,17 @@ const PREPARATION = String.raw`set -e
   systemctl daemon-reload
   systemctl start systemd-journald
   useradd --create-home --base-dir /srv --skel /var/empty --shell /bin/bash user`;
+/** The system bus and systemd-timedated, which a distribution provides. */
+const SYSTEM_BUS = String.raw`set -e
+  cd /etc/systemd/system
+  unit() { name=$1; shift; printf '%s\n' '[Unit]' DefaultDependencies=no "$@" > "$name"; }
+  unit dbus.socket '[Socket]' ListenStream=/run/dbus/system_bus_socket
+  unit dbus.service Requires=dbus.socket '[Service]' \
+    'ExecStart=/usr/bin/dbus-daemon --system --address=systemd: --nofork --nopidfile --systemd-activation'
+  unit dbus-org.freedesktop.timedate1.service '[Service]' BusName=org.freedesktop.timedate1 \
+    ExecStart=/lib/systemd/systemd-timedated CapabilityBoundingSet=
+  systemctl daemon-reload
+  systemctl start dbus.socket dbus.service`;
 
 export const CAN_BUILD_MACHINES = process.getuid?.() === 0 && existsSync('/lib/systemd/systemd');
 
@@ -62,6 +73,11 @@ export class Machine {
 
   asUser(script: string): Promise<string> {
     return this.asRoot(asUser(script));
+  }
+
+  /** Starts D-Bus, through which users other than root read the state of systemd. */
+  async startSystemBus(): Promise<void> {
+    await this.asRoot(SYSTEM_BUS);
   }
 
   /** Runs a script as the user. */

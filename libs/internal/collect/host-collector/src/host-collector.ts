@@ -27,6 +27,8 @@ import {
   addInodes,
   addMount,
   addSpace,
+  describeOmittedMounts,
+  limitMounts,
   parseMounts,
   withoutSandbox,
   type Mount,
@@ -68,8 +70,8 @@ export class HostCollector {
   /** The sources whose last read failed, so that a failure is logged once rather than every second. */
   readonly #failing = new Set<string>();
   #leftOut = 0;
-  /** The number of mounts that are skipped because they exceed {@link MOUNTS_MAX}. */
-  #beyond = 0;
+  /** The mounts that are skipped because they exceed {@link MOUNTS_MAX}. */
+  #beyond: readonly Mount[] = [];
 
   /** @param root where the machine's root file system is mounted. */
   constructor(logger: Logger, root = '/', options: HostCollectorOptions = {}) {
@@ -150,7 +152,7 @@ export class HostCollector {
   check(): Check {
     const problems = [...this.#space.problems(), ...this.#poller.problems()];
     if (this.#failing.size > 0) problems.unshift(`cannot read ${[...this.#failing].join(', ')}`);
-    if (this.#beyond > 0) problems.push(`${this.#beyond} file systems beyond ${MOUNTS_MAX} are not measured`);
+    if (this.#beyond.length > 0) problems.push(describeOmittedMounts(this.#beyond, MOUNTS_MAX));
     const omitted = this.#leftOut + this.#gate.omitted;
     if (omitted > 0) problems.push(`${omitted} series exceed the count or key length limit`);
     return problems.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: problems.join('; ') };
@@ -164,7 +166,7 @@ export class HostCollector {
 
   /** Whether series or file systems exceed a limit of the agent. */
   get omitsSeries(): boolean {
-    return this.#beyond + this.#leftOut + this.#gate.omitted > 0;
+    return this.#beyond.length + this.#leftOut + this.#gate.omitted > 0;
   }
 
   /** True while pool threads are blocked in the kernel, which prevents Node from exiting. */
@@ -186,12 +188,13 @@ export class HostCollector {
     const { prefix, proc, mounts: path } = this.#paths;
     const own = this.#run('filesystems', () => parseMounts(readText(path), this.#served)) ?? [];
     const mounts = withoutSandbox(own, () => readText(`${proc}/1/mounts`));
-    this.#beyond = Math.max(0, mounts.length - MOUNTS_MAX);
+    const { kept, omitted } = limitMounts(mounts, MOUNTS_MAX);
+    this.#beyond = omitted;
     const measured = await this.#space.measure(
-      mounts.slice(0, MOUNTS_MAX).map((mount) => ({ ...mount, mountpoint: prefix + mount.mountpoint })),
+      kept.map((mount) => ({ ...mount, mountpoint: prefix + mount.mountpoint })),
     );
     const byPath = new Map(measured.map(([{ mountpoint }, space]) => [mountpoint, space]));
-    return mounts.slice(0, MOUNTS_MAX).map((mount) => [mount, byPath.get(prefix + mount.mountpoint)]);
+    return kept.map((mount) => [mount, byPath.get(prefix + mount.mountpoint)]);
   }
 
   #run<T>(name: string, read: () => T): T | undefined {

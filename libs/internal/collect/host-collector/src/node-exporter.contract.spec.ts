@@ -17,7 +17,9 @@ import { parseTextfile } from './textfile/parse-textfile.ts';
 type Values = ReadonlyMap<string, number>;
 
 const AGENT_ONLY =
-  /^(agent_|cgroup_|process_group_|temperature_|uptime_|textfile_|zfs_arc_|memory_available_est)/;
+  /^(agent|cgroup|process_group|program|temperature|uptime|textfile|zfs_arc|memory_limit)_|_estimated$/;
+/** Node exporter reads systemd only on request, and judges the clock by another field of adjtimex. */
+const NOT_COMPARABLE = /^(systemd_|timex_)/;
 const TCPSTAT_SUCCESS = 'node_scrape_collector_success{collector="tcpstat"}';
 /** Gauges of a few units, which the two programs change by running. */
 const SMALL_COUNTS = /^(processes_|tcp_sockets|tcp_connections|sockstat|disk_io_in_flight)/;
@@ -87,7 +89,7 @@ test("every series that both programs have agrees with node exporter's value", a
     const [before, own, after] = [await scrape(exporter.url), await collect(), await scrape(exporter.url)];
     const differences: string[] = [];
     for (const [key, value] of own) {
-      if (AGENT_ONLY.test(key) || agreed.has(key)) continue;
+      if (AGENT_ONLY.test(key) || NOT_COMPARABLE.test(key) || agreed.has(key)) continue;
       // Node exporter needs the kernel's inet_diag module for TCP states.
       if (key.startsWith('tcp_sockets') && after.get(TCPSTAT_SUCCESS) === 0) continue;
       // Node exporter omits a TCP state that no socket has.

@@ -1,4 +1,8 @@
 import { closeSync, constants, openSync, read, readFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { promisify } from 'node:util';
+
+const readInto = promisify(read);
 
 /** Node also accepts numeric flags here, although its types do not. */
 const FLAG = (constants.O_RDONLY | constants.O_NONBLOCK) as unknown as string;
@@ -12,7 +16,7 @@ export function readText(path: string): string {
 }
 
 /** Small enough for Node to allocate from its buffer pool. */
-const READ_BYTES = 1_024;
+export const READ_BYTES = 1_024;
 
 /**
  * Reads the first KiB of a kernel file whose content a driver or a lock can delay. Only the read uses a pool
@@ -28,6 +32,35 @@ export async function readOnThread(path: string): Promise<string | undefined> {
     return undefined;
   } finally {
     if (fd !== undefined) closeSync(fd);
+  }
+}
+
+/** Reads up to `bytesMax` of a kernel file on a pool thread. @throws the error of the system call. */
+export async function readStart(path: string, bytesMax: number): Promise<string> {
+  const fd = openSync(path, FLAG);
+  try {
+    const buffer = Buffer.allocUnsafe(bytesMax);
+    let length = 0;
+    while (length < bytesMax) {
+      const { bytesRead } = await readInto(fd, buffer, length, bytesMax - length, null);
+      if (bytesRead === 0) break;
+      length += bytesRead;
+    }
+    return buffer.toString('utf8', 0, length);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+/** Reads up to `bytesMax` of a regular file. All calls use a pool thread, because a disk can hang. */
+export async function readDiskFile(path: string, bytesMax: number): Promise<string> {
+  const file = await open(path, FLAG);
+  try {
+    const { size } = await file.stat();
+    const { buffer, bytesRead } = await file.read({ buffer: Buffer.allocUnsafe(Math.min(size, bytesMax)) });
+    return buffer.toString('utf8', 0, bytesRead);
+  } finally {
+    await file.close();
   }
 }
 

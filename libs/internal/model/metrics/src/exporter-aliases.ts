@@ -21,6 +21,8 @@ const PREFIXED = words(`
   filesystem_size_bytes filesystem_free_bytes filesystem_readonly filesystem_device_error
   network_receive_bytes_total network_receive_packets_total network_transmit_bytes_total
   network_transmit_packets_total network_speed_bytes network_mtu_bytes network_carrier network_up
+  md_disks md_disks_required md_state systemd_service_restart_total systemd_unit_state systemd_units
+  timex_sync_status
 `);
 
 /** Node exporter's name, without its prefix, by the agent's name. */

@@ -28,8 +28,8 @@ export interface BusiestOptions {
 }
 
 /** The usage below which a group never replaces a member. */
-const SIGNIFICANT_CORES = 0.02;
-const SIGNIFICANT_BYTES = 32 * 1024 * 1024;
+export const SIGNIFICANT_CORES = 0.02;
+export const SIGNIFICANT_BYTES = 32 * 1024 * 1024;
 const REPLACE_FACTOR = 2;
 
 export class Busiest {
@@ -74,8 +74,15 @@ export class Busiest {
   }
 }
 
+/** Combines the readings of one source. */
+export function joinReadings(readings: readonly Reading[]): Reading {
+  const values = new Map<string, number>();
+  for (const reading of readings) for (const [key, value] of reading.values) values.set(key, value);
+  return { values, select: () => readings.flatMap((reading) => reading.select?.() ?? []) };
+}
+
 /** Returns the `size` ids with the highest scores, with a bonus for the current members. */
-function rerank(
+export function rerank(
   members: readonly string[],
   scores: ReadonlyMap<string, number>,
   size: number,

@@ -31,6 +31,8 @@ const LOCAL = new Set([
   'ubifs',
 ]);
 const SERVED = /^(nfs4?|cifs|smb3|smbfs|ceph|9p|afs|lustre|gpfs|beegfs|fuse(blk|\..+)?)$/;
+/** Maximum mount points in a message. */
+const NAMED_MOUNTS_MAX = 10;
 
 export interface Mount {
   readonly device: string;
@@ -81,6 +83,46 @@ function selectMounts(text: string, withServed: boolean): readonly Mount[] {
     if (wanted && !byDevice.has(device)) byDevice.set(device, { ...mount, served });
   }
   return [...byDevice.values()];
+}
+
+/**
+ * Splits the mounts into the `countMax` that are measured and the rest. Every disk and the first file system
+ * of every ZFS pool or server come first, because further datasets share their space with that one, and loop
+ * devices are files on a disk.
+ */
+export function limitMounts(
+  mounts: readonly Mount[],
+  countMax: number,
+): { readonly kept: readonly Mount[]; readonly omitted: readonly Mount[] } {
+  if (mounts.length <= countMax) return { kept: mounts, omitted: [] };
+  const pools = new Set<string>();
+  const ranked = mounts.map((mount) => {
+    const pool = nameStoragePool(mount);
+    const isFirst = !pools.has(pool);
+    pools.add(pool);
+    return { mount, rank: rankMount(mount, isFirst) };
+  });
+  const ordered = ranked.sort((a, b) => a.rank - b.rank).map(({ mount }) => mount);
+  return { kept: ordered.slice(0, countMax), omitted: ordered.slice(countMax) };
+}
+
+/** Returns `tank` for the dataset `tank/home`, `nas:` for the export `nas:/home`, or else the device. */
+function nameStoragePool({ device }: Mount): string {
+  return /^(\/\/)?[^/]+/.exec(device)?.[0] ?? device;
+}
+
+/** A lower rank is measured first. */
+function rankMount({ device, mountpoint, served }: Mount, isFirstOfPool: boolean): number {
+  if (mountpoint === '/') return 0;
+  if (!isFirstOfPool || device.startsWith('/dev/loop')) return 3;
+  return served ? 2 : 1;
+}
+
+/** Describes the mounts that exceed the limit, for the readiness check. */
+export function describeOmittedMounts(omitted: readonly Mount[], countMax: number): string {
+  const names = omitted.slice(0, NAMED_MOUNTS_MAX).map(({ mountpoint }) => mountpoint);
+  if (omitted.length > NAMED_MOUNTS_MAX) names.push(`and ${omitted.length - NAMED_MOUNTS_MAX} more`);
+  return `${omitted.length} file systems beyond ${countMax} are not measured: ${names.join(', ')}`;
 }
 
 /**

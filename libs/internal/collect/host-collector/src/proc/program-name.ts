@@ -10,8 +10,8 @@ const SCRIPT = /^(?!-)[\w@./-]+\.[cm]?[jt]s$/;
 /** The options of Node.js whose value is another script. */
 const PRELOAD_OPTIONS = new Set(['-r', '--require', '--import', '--loader', '--experimental-loader']);
 /** Folders that do not distinguish two programs. */
-const COMMON_FOLDERS = new Set(['', '.', '..', 'bin', 'build', 'bundle', 'dist', 'lib', 'out', 'src']);
-const NAME_LENGTH_MAX = 64;
+export const COMMON_FOLDERS = new Set(['', '.', '..', 'bin', 'build', 'bundle', 'dist', 'lib', 'out', 'src']);
+export const NAME_LENGTH_MAX = 64;
 
 export function isThreadName(name: string): boolean {
   return THREAD_NAME.test(name);

@@ -198,6 +198,7 @@ export const APP_FLAGS: Readonly<Record<App, Readonly<Record<string, string | re
     "network-filesystems": "boolean",
     "host-root": "text",
     "textfile-dir": "text",
+    "docker-socket": "text",
     "disable-source": "list",
     "interval-ms": "number",
     "prometheus-config": "text",
