@@ -3,6 +3,7 @@
 // @module-tag etcd
 // @module-tag kubectl
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ROOT } from '../../system.ts';
@@ -90,11 +91,12 @@ test(
     await cluster.machine.stopAll();
 
     const [certificates = ''] = readBlocks('Plain manifests');
+    const upgradePage = readFileSync(join(ROOT, 'docs/operations/upgrade.md'), 'utf8');
     const steps = [
       ...readBlocks('2.'),
       ...readBlocks('3.'),
       certificates,
-      ...readBlocks('Upgrade the manifests'),
+      ...readBlocks('Upgrade the manifests', 'sh', upgradePage),
     ];
     await cluster.runSteps(steps, { SLACK_URL: slack.url });
     const after = await cluster.api.listObjects();

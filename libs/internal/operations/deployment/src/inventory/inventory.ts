@@ -1,4 +1,4 @@
-/** A validated inventory, with the contents of the files that it names. See docs/reference/inventory.md. */
+/** A validated inventory, with the contents of the files that it names. See docs/operations/deploy.md. */
 import type { RedisAddress } from '@ringwatch/redis-client';
 
 /** In the order in which a machine starts them. */

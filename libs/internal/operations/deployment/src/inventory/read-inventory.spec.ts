@@ -9,11 +9,8 @@ const withAgent = (fields: string): string => withMachine(`address: 10.0.0.2, ap
 const read = (text: string) => readInventory(new Workstation().write('inventory.yaml', text));
 
 test("the reference's example is valid, and a machine's settings are added to the shared ones", async () => {
-  const page = readFileSync(
-    new URL('../../../../../../docs/reference/inventory.md', import.meta.url),
-    'utf8',
-  );
-  const { machines, warnings } = await read(/```yaml\n([^]*?)```/.exec(page)?.[1] ?? '');
+  const page = readFileSync(new URL('../../../../../../docs/operations/deploy.md', import.meta.url), 'utf8');
+  const { machines, warnings } = await read(/```yaml example\n([^]*?)```/.exec(page)?.[1] ?? '');
   expect(machines.map(({ ssh }) => ssh).slice(2)).toEqual(['root@10.0.0.3', 'admin@web-1.example']);
   expect(machines[1]?.apps.get('broker')?.get('store-bytes-max')).toBe('100GB');
   expect(machines[3]?.apps.get('agent')?.get('label')).toEqual(new Map([['role', 'web']]));
