@@ -11,8 +11,8 @@ export interface Change extends Departure {
 }
 
 export interface Scored {
-  /** False if the series has too few samples for a score. */
-  readonly isCompared: boolean;
+  /** Absent if the series has too few samples for a score. */
+  readonly departure?: Departure;
   readonly change?: Change;
 }
 
@@ -34,10 +34,10 @@ export class ChangeScorer {
   /** @param series has only usable samples, and at least one. */
   score(hostId: string, series: Series): Scored {
     const departure = findDeparture(series, this.periods, this.nowMs - IN_FLIGHT_MS);
-    if (departure === undefined) return { isCompared: false };
-    if (departure.score < SCORE_MIN) return { isCompared: true };
+    if (departure === undefined) return {};
+    if (departure.score < SCORE_MIN) return { departure };
     const expr = formatChartQuery(series, departure.isRate, this.periods.stepMs);
-    return { isCompared: true, change: { hostId, labels: series.labels, ...departure, expr } };
+    return { departure, change: { hostId, labels: series.labels, ...departure, expr } };
   }
 }
 

@@ -24,7 +24,7 @@ const GUARD_SHARE = 0.08;
 /** A smaller change, relative to the series' level, is noise even after a constant baseline. */
 const LEVEL_SHARE_MIN = 0.0005;
 const CEILING = { base: 6, perRootOfSteps: 8 };
-/** New series are common where containers come and go, so they rank below clear departures. */
+/** New series are common where containers come and go, so only new-series.ts scores them higher. */
 const NEW_SCORE = 2;
 /** Below the score of an `up` that fell, which explains all missing series of its target. */
 const PAUSE_SCORE_MAX = 6;

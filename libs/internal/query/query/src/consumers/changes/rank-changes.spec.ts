@@ -103,6 +103,30 @@ test('a metric has three series in the ranking of a host, and all in that of a s
   expect((await changes({ selectors: ['busy'] })).series).toHaveLength(5);
 });
 
+test('a new series ranks by its size within its metric', async () => {
+  const { write, changes } = open();
+  const resident = (program: string, values: Values) =>
+    write({ __name__: 'resident_bytes', program }, values);
+  await resident('steady', () => 1e9);
+  for (const program of ['a', 'b', 'c']) await resident(program, (m) => (m > START ? 'stale' : 1e7));
+  await resident('small', (m) => (m > START ? 5e7 : undefined));
+  await resident('large', (m) => (m > START ? 4e9 : undefined));
+  await write({ __name__: 'load' }, (m) => 10 + noise(m) + 8 * step(m));
+  const [first] = (await changes()).series;
+  expect(first).toMatchObject({ labels: { program: 'large' }, kind: 'new', during: 4e9 });
+  const { series } = await changes({ selectors: ['resident_bytes'] });
+  expect(series.map(({ labels }) => labels['program'])).toEqual(['large', 'a', 'b', 'c', 'small']);
+});
+
+test('a new series that replaces another, or has no peer on its host, keeps the base score', async () => {
+  const { write, changes } = open();
+  await write({ __name__: 'memory', pod: 'old' }, (m) => (m > START ? 'stale' : 4e9));
+  await write({ __name__: 'memory', pod: 'new' }, (m) => (m > START ? 4e9 : undefined));
+  await write({ __name__: 'memory', instance: 'db:80' }, (m) => (m > START ? 9e9 : undefined));
+  const { series } = await changes({ name: '', selectors: ['memory'] });
+  expect(series.filter(({ kind }) => kind === 'new').map(({ score }) => score)).toEqual([2, 2]);
+});
+
 /** Writes 600 observations per minute, which take 0.1 s before the range and 2 s within it. */
 async function writeSlowingHistogram(write: ReturnType<typeof open>['write'], labels: object): Promise<void> {
   for (const le of ['0.25', '0.5', '1'])

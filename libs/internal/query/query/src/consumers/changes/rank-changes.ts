@@ -9,6 +9,7 @@ import { ChangeRanking } from './change-ranking.ts';
 import { ChangeScorer, SERIES_PER_METRIC_MAX, type Change } from './change.ts';
 import { parseChangesRequest, type ChangesRequest } from './changes-request.ts';
 import { HistogramChanges, isHistogramPart } from './histogram-changes.ts';
+import { NewSeries } from './new-series.ts';
 import { SelectedTargets } from './selected-targets.ts';
 import { usableSamples } from './step-values.ts';
 
@@ -70,17 +71,24 @@ async function rankSeries(
   const scorer = new ChangeScorer(request.periods, context.nowMs());
   const ranking = new ChangeRanking<Change>(request.k, perMetricMax);
   const histograms = new HistogramChanges(scorer);
+  const newSeries = new NewSeries();
   let total = 0;
   let compared = 0;
   for await (const { hostId, series } of selectEachOnce(request, context)) {
     if (isExcluded?.(series.labels)) continue;
     total++;
-    const { isCompared, change } = scorer.score(hostId, series);
-    if (isCompared) compared++;
+    const { departure, change } = scorer.score(hostId, series);
+    if (departure !== undefined) {
+      compared++;
+      newSeries.count(hostId, series.labels, departure);
+    }
     if (foldsHistograms && isHistogramPart(series.labels)) histograms.add(hostId, series, change);
-    else if (change !== undefined) ranking.add(change);
+    else if (change !== undefined) {
+      const isHeld = newSeries.hold(change);
+      if (!isHeld) ranking.add(change);
+    }
   }
-  for (const change of histograms.list()) ranking.add(change);
+  for (const change of [...histograms.list(), ...newSeries.list()]) ranking.add(change);
   return { series: ranking.top(), total, compared };
 }
 
