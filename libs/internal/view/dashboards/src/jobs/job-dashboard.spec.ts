@@ -142,6 +142,22 @@ test('an exporter has targets, a process and own metrics, but no served requests
   });
 });
 
+test("node exporter's job shows its machines instead of the exporter's process", async () => {
+  const { dashboard, results } = await generate([
+    ['up', {}, 0],
+    ['process_cpu_seconds_total', {}, 0.001],
+    ['node_arp_entries', {}, 1],
+    ['node_cpu_seconds_total', { mode: 'user' }, 0.9],
+    ['node_cpu_seconds_total', { mode: 'idle' }, 0.1],
+    ['node_memory_MemTotal_bytes', {}, 4],
+    ['node_memory_MemAvailable_bytes', {}, 1],
+    ['backup_age_seconds', {}, 1],
+  ]);
+  expect(rowTitles(dashboard)).toEqual(['Machines', 'Targets', 'Other metrics']);
+  expect(results).toMatchObject({ 'Latest values': [0.9, 0.75], 'CPU busy': [0.9], 'Memory used': [0.75] });
+  expect(dashboard.rows[2]!.panels.map(({ title }) => title)).toEqual(['backup_age_seconds']);
+});
+
 test('a job of many metrics has a bounded dashboard, and a job without series has no row', async () => {
   const { dashboard } = await generate(Array.from({ length: 600 }, (_, i) => [`m${i}`, {}, 1]));
   expect(rowTitles(dashboard)).toEqual(['Other metrics: the first 12 of 600']);

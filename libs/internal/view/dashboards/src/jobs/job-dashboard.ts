@@ -15,6 +15,7 @@ import {
 } from './job-panels.ts';
 import type { JobProfile, Requests, Timer } from './job-profile.ts';
 import { JobQueries, sumOf } from './job-queries.ts';
+import { hasMachines, machinesRow } from './machines-row.ts';
 
 export const INSTANCE_VARIABLE = 'instance';
 
@@ -32,12 +33,13 @@ const STATE: Style = {
     { value: '0', text: 'down', colour: 'red' },
   ],
 };
-const QUERIES = new JobQueries(['job="$job"', `instance=~"$${INSTANCE_VARIABLE}"`], '$__rate_interval');
+const MATCHERS = ['job="$job"', `instance=~"$${INSTANCE_VARIABLE}"`];
+const RATE_WINDOW = '$__rate_interval';
+const QUERIES = new JobQueries(MATCHERS, RATE_WINDOW);
 
 export function buildJobDashboard(profile: JobProfile): Dashboard {
   const { job, metrics, requests } = profile;
-  const known = [...requests.map((each) => requestsRow(each)), targetsRow(profile), processRow(profile)];
-  const rows = [...known, otherMetricsRow(profile)].filter(({ panels }) => panels.length > 0);
+  const rows = listRows(profile).filter(({ panels }) => panels.length > 0);
   // Listing the instances of one metric reads less than listing those of the whole job.
   const listed = metrics.has('up') ? 'up' : (requests[0]?.counter ?? '');
   return {
@@ -58,6 +60,22 @@ export function buildJobDashboard(profile: JobProfile): Dashboard {
     ],
     rows,
   };
+}
+
+function listRows(profile: JobProfile): Row[] {
+  const { metrics, requests } = profile;
+  const served = requests.map((each) => requestsRow(each));
+  if (!hasMachines(metrics))
+    return [...served, targetsRow(profile), processRow(profile), otherMetricsRow(profile)];
+  // The exporter's own process is of no interest, and each machine's page has the exporter's other metrics.
+  const others = new Set([...metrics].filter((name) => !name.startsWith('node_')));
+  return [
+    machinesRow(metrics, MATCHERS, RATE_WINDOW),
+    ...served,
+    targetsRow(profile),
+    ...(requests.length > 0 ? [processRow(profile)] : []),
+    otherMetricsRow({ ...profile, metrics: others }),
+  ];
 }
 
 function requestsRow(requests: Requests): Row {

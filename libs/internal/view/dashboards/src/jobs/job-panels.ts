@@ -14,7 +14,8 @@ export interface Column {
 
 export function chart(title: string, unit: string, queries: PanelQuery[], style: Style = {}): UnplacedPanel {
   const axis = unit === 'unixSeconds' ? {} : { softMin: 0 };
-  return { type: 'timeseries', title, queries, style: { unit, ...axis, ...style } };
+  const legendSort = { by: 'last', descending: true } as const;
+  return { type: 'timeseries', title, queries, legendSort, style: { unit, ...axis, ...style } };
 }
 
 /** An instant query shows no value for a job that has stopped, where a range would show its last value. */
