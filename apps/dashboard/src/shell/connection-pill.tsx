@@ -31,7 +31,11 @@ export function ConnectionPill(): JSX.Element {
     return (
       <span class="pill phase-degraded" role="status">
         <span class="dot" aria-hidden="true" />
-        <a href={formatRoute(details)} onClick={(event) => followLink(event, () => navigate(details))}>
+        <a
+          title={outage.title}
+          href={formatRoute(details)}
+          onClick={(event) => followLink(event, () => navigate(details))}
+        >
           Degraded<span class="wide-only">: {outage.title}</span>
         </a>
       </span>

@@ -78,18 +78,13 @@ export function Header(): JSX.Element {
 
 const BACKENDS_ID = 'backends';
 
-/** Lists the backends, such as `store embedded`. On a narrow screen they are behind a button. */
+/** Lists the backends, such as `store embedded`, behind a button, because few viewers need them. */
 function Backends(): JSX.Element | null {
   const backends = Object.entries(live.state.value.backends);
   if (backends.length === 0) return null;
   return (
     <>
-      <button
-        type="button"
-        class="icon-button backends-button"
-        aria-label="Back ends in use"
-        popovertarget={BACKENDS_ID}
-      >
+      <button type="button" class="icon-button" aria-label="Back ends in use" popovertarget={BACKENDS_ID}>
         i
       </button>
       <ul id={BACKENDS_ID} class="backends" popover="auto" aria-label="Back ends in use">
