@@ -9,7 +9,6 @@ import { alertNames } from '../alerts/alert-marks.tsx';
 import { hostAlerts } from '../alerts/alert-state.ts';
 import type { Ends } from '../format/axis.ts';
 import { timeZone } from '../format/time-zone.ts';
-import { formatValue } from '../format/units.ts';
 import { hostRoute, navigate, type TimeSpan } from '../route.ts';
 import { withCarriedTime } from '../shell/carried-time.ts';
 import { shownName } from '../shell/shown-name.ts';
@@ -19,7 +18,7 @@ import { FleetPainter } from './fleet-painter.ts';
 import type { FleetHost, FleetStore } from './fleet-store.ts';
 import { GroupFrames } from './group-frames.tsx';
 import type { HostGroup } from './group-hosts.ts';
-import type { HostStatus } from './host-status.ts';
+import { formatReading, type HostStatus } from './host-status.ts';
 import { HoverCard } from './hover-card.tsx';
 import { severityOf, type Thresholds } from './thresholds.ts';
 import { useMark } from './use-mark.ts';
@@ -136,7 +135,8 @@ function spoken(props: FleetMapProps, host: FleetHost): string {
   const { title, unit } = store.metric;
   const status = store.statusOf(host, store.time.nowMs.value);
   const severity = status === 'offline' ? undefined : severityOf(host.value, thresholds);
-  const value = `${title} ${formatValue(host.value, unit)}${severity === undefined ? '' : `, ${severity}`}`;
+  const reading = formatReading(host.value, unit, status);
+  const value = `${title} ${reading}${severity === undefined ? '' : `, ${severity}`}`;
   return `${shownName(host.id)}, ${status}: ${value}${firing ? `. Firing: ${alertNames(firing)}` : ''}`;
 }
 

@@ -4,7 +4,6 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { findMeasure } from '@ringwatch/host-measures';
 import { AlertBadge } from '../alerts/alert-marks.tsx';
 import { shareOfScale, type Ends } from '../format/axis.ts';
-import { formatValue } from '../format/units.ts';
 import { takeLeftHost, type FleetRoute } from '../route.ts';
 import { HostLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
@@ -14,7 +13,7 @@ import { groundOf, inkOn } from './fleet-painter.ts';
 import { isDemo, valueOf, type FleetHost, type FleetStore } from './fleet-store.ts';
 import { orderHosts } from './fleet-order.ts';
 import { FLEET_ORDERS, type FleetOrder } from './fleet-orders.ts';
-import type { HostStatus } from './host-status.ts';
+import { formatReading, type HostStatus } from './host-status.ts';
 import { parseThresholds, SEVERITY_SIGNS, severityOf, type Thresholds } from './thresholds.ts';
 
 const PAGE_ROWS = 100;
@@ -136,7 +135,7 @@ interface ValueCellProps extends Colouring {
 
 /** The selected metric has the map's colours. Other measures are coloured beyond their default thresholds. */
 function ValueCell({ store, scale, thresholds, metric, status, value }: ValueCellProps): JSX.Element {
-  const text = formatValue(value, metric.unit);
+  const text = formatReading(value, metric.unit, status);
   if (value === undefined || status === 'offline' || status === 'unknown')
     return (
       <td class="number muted">

@@ -1,3 +1,5 @@
+import { formatValue, type Unit } from '../format/units.ts';
+
 /** Host statuses, worst first. */
 export const HOST_STATUSES = ['offline', 'late', 'unknown', 'online'] as const;
 
@@ -17,4 +19,10 @@ const OFFLINE_AFTER_INTERVALS = 3;
 export function statusAfter(intervals: number): HostStatus {
   if (intervals >= OFFLINE_AFTER_INTERVALS) return 'offline';
   return intervals > LATE_AFTER_INTERVALS ? 'late' : 'online';
+}
+
+/** Formats a host's newest value. The value of an offline host is marked as past. */
+export function formatReading(value: number | undefined, unit: Unit, status: HostStatus): string {
+  const text = formatValue(value, unit);
+  return value !== undefined && status === 'offline' ? `was ${text}` : text;
 }

@@ -2,10 +2,10 @@ import type { JSX } from 'preact';
 import type { ActiveAlert } from '../alerts/active-alerts.ts';
 import { alertNames } from '../alerts/alert-marks.tsx';
 import { formatTime } from '../format/instant.ts';
-import { formatValue } from '../format/units.ts';
 import { shownName } from '../shell/shown-name.ts';
 import type { Box } from './fleet-grid.ts';
 import type { FleetHost, FleetStore } from './fleet-store.ts';
+import { formatReading } from './host-status.ts';
 import type { Size } from './use-size.ts';
 
 const CARD_WIDTH = 248;
@@ -32,7 +32,7 @@ export function HoverCard(props: HoverCardProps): JSX.Element {
       <strong dir="auto">{shownName(host.id)}</strong>
       <dl>
         <dt>{store.metric.title}</dt>
-        <dd>{formatValue(host.value, store.metric.unit)}</dd>
+        <dd>{formatReading(host.value, store.metric.unit, status)}</dd>
         <dt>Status</dt>
         <dd class={`status-text status-${status}`}>{status}</dd>
         {firing && (

@@ -136,7 +136,7 @@ export async function countHosts(signal: AbortSignal): Promise<number> {
 /** Returns all listed hosts, including those that have only samples. @throws {Problem} */
 export async function knownHosts(
   signal: AbortSignal,
-  filter: Partial<Pick<KnownHost, 'source' | 'kind'>> & { retired?: 'true' } = {},
+  filter: Partial<Pick<KnownHost, 'source' | 'kind' | 'status'>> & { retired?: 'true' } = {},
 ): Promise<readonly KnownHost[]> {
   const hosts: KnownHost[] = [];
   const pages = pagesOf<GatewayResponses['listHosts']>('/api/v1/hosts', new URLSearchParams(filter), signal);

@@ -31,6 +31,7 @@ export function SampleHostView({ route, host }: SampleHostViewProps): JSX.Elemen
       <div class="page-head range-head">
         <div class="host-title">
           <h1 dir="auto">{shownName(route.hostId)}</h1>
+          {host.status === 'offline' && <b class="status-text status-offline">offline</b>}
           <span class="muted">
             last samples received <SampleAge host={host} />
           </span>

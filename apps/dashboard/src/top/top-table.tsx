@@ -15,13 +15,15 @@ import { FUNCTION_TITLES } from './top-params.ts';
 export interface TopTableProps {
   readonly ranking: Ranking;
   readonly histories: Histories | undefined;
+  /** When each offline host was last seen, in Unix seconds. It is empty for a range in the past. */
+  readonly offline: ReadonlyMap<string, number>;
   /** True while a missing history may still arrive. */
   readonly isLoading: boolean;
   /** The time range of the links to the hosts. */
   readonly link: { readonly frozen: TimeSpan | undefined; readonly range: Range };
 }
 
-export function TopTable({ ranking, histories, isLoading, link }: TopTableProps): JSX.Element {
+export function TopTable({ ranking, histories, offline, isLoading, link }: TopTableProps): JSX.Element {
   const { times = [], byHost = new Map<string, Column>() } = histories ?? {};
   const { unit, function: reducer } = ranking.query;
   const values = [...byHost.values()].flat().filter((value) => value !== null);
@@ -54,9 +56,10 @@ export function TopTable({ ranking, histories, isLoading, link }: TopTableProps)
         </thead>
         <tbody>
           {ranking.hosts.map(({ hostId, value, gained }, rank) => {
-            const column = byHost.get(hostId) ?? [];
+            const column = endHistory(byHost.get(hostId) ?? [], times, offline.get(hostId));
             const onset = onsetOf(column);
             const mark = onset?.kind === 'shift' || onset?.kind === 'peak' ? onset.at : undefined;
+            const isPast = reducer === 'last' && (offline.has(hostId) || onset?.kind === 'ended');
             return (
               <tr key={hostId}>
                 <td class="rank">{rank + 1}</td>
@@ -65,8 +68,10 @@ export function TopTable({ ranking, histories, isLoading, link }: TopTableProps)
                 </td>
                 <th scope="row" class="host">
                   <HostLink hostId={hostId} {...link} />
+                  {offline.has(hostId) && <span class="status-text status-offline"> offline</span>}
                 </th>
                 <td class="value" title={String(value)}>
+                  {isPast && <span class="muted">was </span>}
                   {formatValue(value, unit)}
                 </td>
                 <td class="history">
@@ -86,6 +91,12 @@ export function TopTable({ ranking, histories, isLoading, link }: TopTableProps)
       </table>
     </div>
   );
+}
+
+/** Removes the steps in which PromQL's lookback only repeats the last value of an offline host. */
+function endHistory(column: Column, times: readonly number[], lastSeen = Infinity): Column {
+  const last = times.findIndex((time) => time >= lastSeen);
+  return last < 0 ? column : column.map((value, at) => (at <= last ? value : null));
 }
 
 function RankChange({ gained }: Pick<RankedHost, 'gained'>): JSX.Element {

@@ -13,7 +13,7 @@ import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { QueryError } from '../explore/query-error.tsx';
 import { formatTime } from '../format/instant.ts';
-import { countHosts } from '../live/rest.ts';
+import { countHosts, knownHosts } from '../live/rest.ts';
 import { hasEnded, untilPresent } from '../live/server-clock.ts';
 import { secondsOfRange, type TimeSpan, type TopRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
@@ -51,6 +51,12 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
     async (signal) => query && loadHistories(query, hostIds, untilPresent(span()), signal),
     refreshMs,
   );
+  const { value: offlineHosts = [] } = usePolled(
+    `offline ${refreshMs}`,
+    async (signal) => (hasEnded(frozen) ? [] : knownHosts(signal, { kind: 'machine', status: 'offline' })),
+    refreshMs,
+  );
+  const offline = new Map(offlineHosts.map(({ hostId, lastSeen }) => [hostId, lastSeen]));
   const isBusy = loading || histories.loading;
   useLayoutEffect(() => {
     if (problem?.status === OVER_LIMIT) setOverLimit(true);
@@ -83,7 +89,13 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
       {value?.hosts.length === 0 && <p class="muted">No host has a value in this range.</p>}
       {value && value.hosts.length > 0 && (
         <>
-          <TopTable ranking={value} histories={histories.value} isLoading={isBusy} link={{ frozen, range }} />
+          <TopTable
+            ranking={value}
+            histories={histories.value}
+            offline={offline}
+            isLoading={isBusy}
+            link={{ frozen, range }}
+          />
           <h2 class="visually-hidden">Chart</h2>
           <TopChart ranking={value} rangeSeconds={secondsOfRange(range)} />
         </>
