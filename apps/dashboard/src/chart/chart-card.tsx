@@ -9,26 +9,26 @@ import { nowMs } from '../live/live-state.ts';
 import { route } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { WrappedName } from '../shell/wrapped-name.tsx';
-import { palette } from '../theme.ts';
 import { ChartActions } from './chart-actions.tsx';
 import { ChartAlerts } from './chart-alerts.tsx';
-import { colourOf, isDashed } from './chart-options.ts';
 import { ChartTable } from './chart-table.tsx';
-import { cursorTime, enlarge } from './chart-time.ts';
+import { enlarge } from './chart-time.ts';
 import { ComparisonNote } from './comparison-note.tsx';
 import { pointAt, pointsWithin, type Column } from './columns.ts';
+import { Legend } from './legend.tsx';
 import { Plot, type PlotProps } from './plot.tsx';
 import { Progress } from './progress.tsx';
+import { selectedTime, shownPoint } from './shown-point.ts';
 import { topicAttributes } from './topic-attributes.ts';
 
 /** The fraction of the window's height that an enlarged plot fills. */
 const ENLARGED_SHARE = 0.62;
-const SWATCH = 'M2 0h6l2 2v6l-2 2H2L0 8V2z';
-const DASHED_SWATCH = 'M0 1h4v8H0zM6 1h4v8H6z';
 
 export interface ChartCardProps extends PlotProps {
   /** True while data is loading. */
   readonly loading: boolean;
+  /** True if the range ends with the last data of a silent source, and not with the present. */
+  readonly isOutdated?: boolean;
   /** One number for the whole chart, beside its title. */
   readonly headline?: { readonly word: string; readonly column: Column } | undefined;
   /** The text over a plot that has no value in the range. */
@@ -80,7 +80,8 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
   });
   const asTable = route.value.tables.includes(shape.id);
   const shown = pointsWithin(times, span);
-  const at = cursorTime.value === undefined ? shown.after - 1 : times.lastIndexOf(cursorTime.value);
+  const at = shownPoint(points, span);
+  const time = selectedTime(span) ?? (props.isOutdated ? times[at] : undefined);
   const earlierAt = earlier ? pointAt(earlier.times, times[at] ?? span.end, earlier.gapSeconds) : -1;
   const digits = useMemo(() => digitsAmong(columns), [columns]);
   const isEmpty = columns.every((column) => column.slice(shown.first, shown.after).every((v) => v === null));
@@ -103,7 +104,7 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
         )}
         {shape.note && <span class="muted">{shape.note}</span>}
         {props.loading && <Progress />}
-        <CursorTime from={span.start} />
+        {time !== undefined && <LegendTime time={time} from={span.start} />}
         <ChartActions shape={shape} span={span} queries={props.queries} enlarged={enlarged} />
       </header>
       <div class="plot-frame" hidden={asTable}>
@@ -111,29 +112,12 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
         {isEmpty && emptyText && <p class="plot-note">{emptyText}</p>}
       </div>
       {asTable && <ChartTable shape={shape} times={times} columns={columns} shown={shown} digits={digits} />}
-      <ul class="legend">
-        {shape.series.map(({ label, colour }, i) => (
-          <li key={`${i} ${label}`}>
-            <svg class="swatch" viewBox="0 0 10 10" aria-hidden="true">
-              <path
-                d={isDashed(shape, colour) ? DASHED_SWATCH : SWATCH}
-                fill={colourOf(palette.value, colour)}
-              />
-            </svg>
-            <span class="label" title={shownName(label)}>
-              {shownName(label)}
-            </span>
-            <data value={String(columns[i]?.[at] ?? '')}>
-              {formatValue(columns[i]?.[at], shape.unit, digits)}
-            </data>
-            {earlier && (
-              <span class="muted earlier">
-                was {formatValue(earlier.columns[i]?.[earlierAt], shape.unit, digits)}
-              </span>
-            )}
-          </li>
-        ))}
-      </ul>
+      <Legend
+        shape={shape}
+        values={columns.map((column) => column[at])}
+        earlier={earlier?.columns.map((column) => column[earlierAt])}
+        digits={digits}
+      />
       <ComparisonNote earlier={earlier} />
       <ChartAlerts periods={alerts ?? []} span={span} namesHosts={shape.hosts?.length !== 1} />
       {props.children}
@@ -141,9 +125,7 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
   );
 }
 
-/** The instant that all legends show while the pointer is in any chart. */
-function CursorTime({ from }: { readonly from: number }): JSX.Element | null {
-  const { value: time } = cursorTime;
-  if (time === undefined) return null;
+/** The instant that the legend shows, unless it is the end of the range. */
+function LegendTime({ time, from }: { readonly time: number; readonly from: number }): JSX.Element {
   return <time class="cursor-time">{formatTimeAmong(time, from, nowMs.value / 1000)}</time>;
 }

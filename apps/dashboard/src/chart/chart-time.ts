@@ -8,6 +8,9 @@ import { RANGE_MAX_SECONDS, rangeOfSeconds, secondsOfRange, type Range } from '.
 /** The instant under the pointer in any chart, Unix seconds. */
 export const cursorTime = signal<number | undefined>(undefined);
 
+/** The instant that the viewer has clicked on a host's page, Unix seconds. */
+export const keptTime = computed(() => (route.value.page === 'host' ? route.value.at : undefined));
+
 /** The range that the viewer zoomed into or paused at. Undefined while the charts follow live data. */
 export const frozen = computed(() => route.value.frozen);
 
@@ -26,6 +29,14 @@ const SPAN_MIN_SECONDS = 1;
 export function freeze({ start, end }: TimeSpan): void {
   const spare = Math.max(0, SPAN_MIN_SECONDS - (end - start)) / 2;
   navigate({ ...route.peek(), frozen: { start: start - spare, end: end + spare } });
+}
+
+/** Keeps an instant after the pointer has left the chart. Undefined returns to the latest values. */
+export function keepTime(at: number | undefined): void {
+  const here = route.peek();
+  if (here.page !== 'host') return;
+  navigate({ ...here, at }, 'replace');
+  cursorTime.value = undefined;
 }
 
 /** Follows live data over `range`. */

@@ -70,6 +70,15 @@ export function paintAlerts(chart: uPlot, periods: readonly AlertPeriod[], colou
   ctx.restore();
 }
 
+export function paintKeptTime(chart: uPlot, time: number, colours: Palette): void {
+  const { ctx, bbox } = chart;
+  const width = LINE_PIXELS * devicePixelRatio;
+  ctx.save();
+  ctx.fillStyle = colours.text;
+  ctx.fillRect(chart.valToPos(time, 'x', true) - width / 2, bbox.top, width, bbox.height);
+  ctx.restore();
+}
+
 /** Marks the present and shades the time after it, so that the end of the data does not look like a gap. */
 export function paintFuture(chart: uPlot, present: number, colours: Palette): void {
   const { ctx, bbox } = chart;

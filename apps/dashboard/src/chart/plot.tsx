@@ -8,14 +8,16 @@ import { timeZone } from '../format/time-zone.ts';
 import { digitsAmong, formatValue } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
 import { presentSeconds } from '../live/server-clock.ts';
-import type { TimeSpan } from '../route.ts';
+import { route, type TimeSpan } from '../route.ts';
 import { palette } from '../theme.ts';
 import { chartHeight, chartOptions } from './chart-options.ts';
 import type { ChartPoints, ChartShape } from './chart-shape.ts';
-import { cursorTime, follow, freeze } from './chart-time.ts';
+import { cursorTime, follow, freeze, keepTime } from './chart-time.ts';
 import type { Column } from './columns.ts';
 import { drawnData, type DrawnData } from './drawn-data.ts';
-import { paintAlerts, paintEarlier, paintFuture, paintZeros } from './plot-layers.ts';
+import { paintAlerts, paintEarlier, paintFuture, paintKeptTime, paintZeros } from './plot-layers.ts';
+import { keptTimeWithin } from './shown-point.ts';
+import { watchClicks } from './time-click.ts';
 import { selectByTouch } from './touch-selection.ts';
 
 const SUMMARY_EVERY_MS = 5_000;
@@ -38,6 +40,7 @@ interface Drawing {
   shape: ChartShape;
   magnitude: number;
   alerts?: PlotProps['alerts'];
+  kept?: number | undefined;
   earlier?: DrawnData | undefined;
   chart?: uPlot | undefined;
 }
@@ -49,6 +52,7 @@ export function Plot({ shape, points, span, alerts, height: fixed }: PlotProps):
   const drawing = useRef<Drawing>({ span, shape, magnitude: 1 }).current;
   drawing.alerts = alerts;
   drawing.span = span;
+  drawing.kept = keptTimeWithin(span);
   drawing.shape = shape;
   const lines = JSON.stringify([
     shape.series.map((series) => JSON.stringify(series, SERIES_KEYS)),
@@ -67,13 +71,18 @@ export function Plot({ shape, points, span, alerts, height: fixed }: PlotProps):
         if (drawing.earlier) paintEarlier(chart, drawing.shape, colours, drawing.earlier);
         drawing.shape.paint?.(chart, (value) => chart.valToPos(value / drawing.magnitude, 'y', true));
         paintAlerts(chart, drawing.alerts ?? [], colours);
+        if (drawing.kept !== undefined) paintKeptTime(chart, drawing.kept, colours);
         if (drawing.span.end > drawnUntil()) paintFuture(chart, presentSeconds(), colours);
       },
       onSelect: freeze,
-      onDoubleClick: follow,
+      onDoubleClick: () => {
+        keepTime(undefined);
+        follow();
+      },
     };
     drawing.chart = new uPlot(chartOptions(shape, colours, { width, height }, hooks), [[]], element.current);
     selectByTouch(drawing.chart);
+    if (route.peek().page === 'host') watchClicks(drawing.chart, keepTime);
     return () => {
       drawing.chart?.destroy();
       drawing.chart = undefined;
@@ -96,7 +105,7 @@ export function Plot({ shape, points, span, alerts, height: fixed }: PlotProps):
     drawing.magnitude = magnitude;
     drawing.earlier = points.earlier && drawn(points.earlier, magnitude);
     drawing.chart?.setData(data);
-  }, [...options, points, alerts, span.start, span.end, tick]);
+  }, [...options, points, alerts, span.start, span.end, tick, drawing.kept]);
   // The summary for screen readers is throttled, so that it is not announced every second.
   const turn = Math.floor(nowMs.value / SUMMARY_EVERY_MS);
   const summary = useMemo(

@@ -1,5 +1,5 @@
 /** A chart of reports that the page holds in a host window. */
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { isCutOff } from '@ringwatch/live-client';
 import { ChartCard } from '../chart/chart-card.tsx';
@@ -22,6 +22,8 @@ export interface ChartProps {
   readonly loading?: boolean;
   /** The PromQL expressions for "Open in Explore". */
   readonly queries?: readonly string[];
+  /** Shown below the legend. */
+  readonly children?: ComponentChildren;
 }
 
 export function Chart(props: ChartProps): JSX.Element {
@@ -47,7 +49,10 @@ export function Chart(props: ChartProps): JSX.Element {
       headline={panel.headline && { word: panel.headline.word, column: panel.headline.read(reader) }}
       emptyText={isLoading ? 'Loading …' : emptyText(panel, points, shown)}
       queries={queries}
-    />
+      isOutdated={live.state.value.phase === 'stale'}
+    >
+      {props.children}
+    </ChartCard>
   );
 }
 

@@ -24,6 +24,10 @@ import { panelQueries } from './panel-queries.ts';
 import { PastNote } from './past-note.tsx';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
+import { listProgramSeries, type ProgramSeries } from './programs/program-rows.ts';
+import { ProgramTable } from './programs/program-table.tsx';
+import { RESOURCE_OF_TOPIC } from './programs/resources.ts';
+import { TopConsumer } from './programs/top-consumer.tsx';
 import { SeriesIndex } from './series-index.ts';
 import { systemPanels } from './system-panels.ts';
 import type { useChartData } from './use-chart-data.ts';
@@ -52,6 +56,11 @@ export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostCh
   const metrics = useHostMetrics(route, hasSamples ? 'both' : 'reports');
   const agent = useMemo(() => agentSource(route.hostId, panels.keys, window), [panels, window]);
   const health = useHealth(route, [agent, exporterSource(metrics.byName, metrics.window)]);
+  const programs = { route, series: panels.programs, reader, span: span() };
+  const topConsumer = ({ topic }: Panel): JSX.Element | undefined => {
+    const resource = topic && panels.programs.length > 0 ? RESOURCE_OF_TOPIC[topic] : undefined;
+    return resource && <TopConsumer {...programs} resource={resource} />;
+  };
   const chart = (panel: Panel): JSX.Element => (
     <Chart
       key={panel.id}
@@ -62,7 +71,9 @@ export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostCh
       earlier={compared.earlier}
       loading={past.state === 'loading'}
       queries={panelQueries(panel, route.hostId, window)}
-    />
+    >
+      {topConsumer(panel)}
+    </Chart>
   );
   return (
     <main class="page">
@@ -77,6 +88,7 @@ export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostCh
       <PastNote past={compared.past} />
       <h2 class="visually-hidden">System</h2>
       <div class="charts main">{panels.system.map(chart)}</div>
+      {panels.programs.length > 0 && <ProgramTable {...programs} />}
       <HealthSection route={route} health={health} />
       {panels.custom.length > 0 && (
         <>
@@ -102,6 +114,7 @@ interface Panels {
   readonly system: readonly Panel[];
   readonly custom: readonly Panel[];
   readonly sectionKeys: readonly string[];
+  readonly programs: readonly ProgramSeries[];
   /** Charts for the remaining system metrics of the agent. */
   readonly details: readonly Panel[];
 }
@@ -115,7 +128,7 @@ function usePanels(live: HostWindow, shown: HostWindow): Panels {
     const system = systemPanels(index);
     const sectionKeys = takeSectionKeys(index);
     const { custom, system: details } = metricPanels(index);
-    return { keys, system, custom, sectionKeys, details };
+    return { keys, system, custom, sectionKeys, programs: listProgramSeries(sectionKeys), details };
   }, [live, shown, version]);
 }
 

@@ -61,7 +61,7 @@ function keepInView(topic: ChartTopic, setMissing: (isMissing: boolean) => void)
     if (chart === null) return;
     setMissing(false);
     if (!isFollowing) return;
-    chart.scrollIntoView({ block: 'nearest' });
+    reveal(chart);
     chart.focus({ preventScroll: true });
   };
   const release = (): void => {
@@ -78,4 +78,11 @@ function keepInView(topic: ChartTopic, setMissing: (isMissing: boolean) => void)
     observer.disconnect();
     stopped.abort();
   };
+}
+
+/** Scrolls a chart to the top, unless it is in view. A first chart thus keeps the host's alerts in view. */
+function reveal(chart: HTMLElement): void {
+  const before = scrollY;
+  chart.scrollIntoView({ block: 'nearest' });
+  if (scrollY !== before) chart.scrollIntoView({ block: 'start' });
 }

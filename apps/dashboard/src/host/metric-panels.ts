@@ -37,10 +37,13 @@ const SYSTEM_PREFIXES = [
   'vmstat_',
 ];
 
-/** The metrics that section-panels.ts draws, each with a label that the agent's series have, if any. */
+/** The metrics of the sections and the table of programs, each with a label of the agent's series, if any. */
 const SECTION_METRICS: Readonly<Record<string, string>> = {
   cgroup_cpu_ratio: 'name',
+  cgroup_info: 'name',
   cgroup_memory_bytes: 'name',
+  cgroup_read_bytes_per_second: 'name',
+  cgroup_written_bytes_per_second: 'name',
   filesystem_inodes: 'mountpoint',
   filesystem_inodes_free: 'mountpoint',
   open_files: '',
@@ -49,6 +52,10 @@ const SECTION_METRICS: Readonly<Record<string, string>> = {
   process_group_program_cpu_ratio: 'program',
   process_group_program_resident_bytes: 'program',
   process_group_resident_bytes: 'name',
+  program_cpu_ratio: 'program',
+  program_read_bytes_per_second: 'program',
+  program_resident_bytes: 'program',
+  program_written_bytes_per_second: 'program',
   tcp_retransmitted_segments_total: '',
   tcp_sockets: 'state',
   temperature_celsius: 'chip',

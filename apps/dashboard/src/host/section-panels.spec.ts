@@ -75,3 +75,20 @@ test('a chart with too many lines draws the highest, not the first by name', () 
 test("another sender's metric of the same name stays a custom metric", () => {
   expect(legendsOf({ 'temperature_celsius{room="lab"}': 21, temperature_celsius: 20 })).toEqual([]);
 });
+
+test('programs replace the sums by name, and a container has its title', () => {
+  const legends = legendsOf({
+    'process_group_cpu_ratio{name="python3"}': 0.75,
+    'program_cpu_ratio{program="python3 a.py",user="ann"}': 0.5,
+    'program_cpu_ratio{program="sh",user="ann"}': 0.25,
+    'program_cpu_ratio{program="sh",user="root"}': 0.1,
+    'cgroup_cpu_ratio{kind="container",name="3f2a"}': 1,
+    'cgroup_info{kind="container",name="3f2a",title="cache"}': 1,
+  });
+  expect(legends).toEqual([
+    'Busiest processes: python3 a.py 50 %',
+    'Busiest processes: sh (ann) 25 %',
+    'Busiest processes: sh (root) 10 %',
+    'Services and containers: cache 100 %',
+  ]);
+});

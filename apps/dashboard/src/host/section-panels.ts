@@ -3,7 +3,7 @@ import type { Unit } from '../format/units.ts';
 import { SERIES_MAX } from '../chart/chart-shape.ts';
 import type { Column } from '../chart/columns.ts';
 import type { ChartTopic } from './chart-topics.ts';
-import { shareOf, type ColumnReader } from './column-reader.ts';
+import { shareOf, sumOf, type ColumnReader } from './column-reader.ts';
 import type { Panel, PanelSeries } from './panel.ts';
 import { SeriesIndex, type IndexedSeries } from './series-index.ts';
 
@@ -22,6 +22,8 @@ interface ChartSpec {
   readonly legend: readonly string[];
   /** The metric that splits some of the series by program. */
   readonly programs?: string;
+  /** The metric that replaces both at the times at which the agent reports it. */
+  readonly successor?: string;
 }
 
 type Line = Omit<PanelSeries, 'colour'>;
@@ -33,6 +35,7 @@ const SECTIONS: Readonly<Record<string, readonly ChartSpec[]>> = {
     {
       metric: 'process_group_cpu_ratio',
       programs: 'process_group_program_cpu_ratio',
+      successor: 'program_cpu_ratio',
       title: 'CPU by process',
       unit: 'percent',
       note: ONE_CORE,
@@ -41,14 +44,27 @@ const SECTIONS: Readonly<Record<string, readonly ChartSpec[]>> = {
     {
       metric: 'process_group_resident_bytes',
       programs: 'process_group_program_resident_bytes',
+      successor: 'program_resident_bytes',
       title: 'Memory by process',
       unit: 'bytes',
       legend: ['name'],
+    },
+    {
+      metric: 'program_written_bytes_per_second',
+      title: 'Disk writes by process',
+      unit: 'bytes-per-second',
+      legend: ['program'],
     },
   ],
   'Services and containers': [
     { metric: 'cgroup_cpu_ratio', title: 'CPU by cgroup', unit: 'percent', note: ONE_CORE, legend: ['name'] },
     { metric: 'cgroup_memory_bytes', title: 'Memory by cgroup', unit: 'bytes', legend: ['name'] },
+    {
+      metric: 'cgroup_written_bytes_per_second',
+      title: 'Disk writes by cgroup',
+      unit: 'bytes-per-second',
+      legend: ['name'],
+    },
   ],
   Saturation: [
     {
@@ -84,28 +100,47 @@ const SECTIONS: Readonly<Record<string, readonly ChartSpec[]>> = {
 /** Returns the sections that have series. @param reader ranks the lines of a chart that has too many. */
 export function sectionsOf(keys: readonly string[], reader: ColumnReader): Section[] {
   const index = new SeriesIndex(keys);
+  const titles = new Map(
+    index
+      .take('cgroup_info')
+      .flatMap(({ labels: { name, title } }) => (name && title ? [[name, title] as const] : [])),
+  );
   return Object.entries(SECTIONS)
     .map(([title, charts]) => ({
       title,
-      panels: charts.flatMap((chart) => panelOf(chart, index, reader) ?? []),
+      panels: charts.flatMap((chart) => panelOf(chart, index, reader, titles) ?? []),
     }))
     .filter(({ panels }) => panels.length > 0);
 }
 
-function panelOf(chart: ChartSpec, index: SeriesIndex, ranked: ColumnReader): Panel | undefined {
+/** @param titles the names of containers, by their ids. */
+function panelOf(
+  chart: ChartSpec,
+  index: SeriesIndex,
+  ranked: ColumnReader,
+  titles: ReadonlyMap<string, string>,
+): Panel | undefined {
   const { metric, topic, title, unit, legend } = chart;
   const found = index.take(metric);
-  if (found.length === 0) return undefined;
+  const successors = chart.successor === undefined ? [] : index.take(chart.successor);
+  if (found.length + successors.length === 0) return undefined;
   const programs = chart.programs === undefined ? [] : index.take(chart.programs);
-  const lines = found.flatMap(({ key, labels }) => {
+  const own = found.flatMap((series) => {
+    const { key, labels } = series;
+    const name = legend.flatMap((label) => labels[label] ?? []).join(' ');
     const line: Line = {
       label:
-        legend.flatMap((name) => labels[name] ?? []).join(' ') || Object.values(labels).join(' ') || 'total',
+        nameProgram(series, found) ??
+        titles.get(name) ??
+        (name || Object.values(labels).join(' ') || 'total'),
       read: (reader) => (metric === INODES ? inodesUsed(reader, key) : reader.read(key)),
     };
     const parts = programs.filter((program) => program.labels['name'] === labels['name']);
-    return parts.length === 0 ? [line] : splitByProgram(line, parts, ranked);
+    return replaceLines([line], parts);
   });
+  const rates = metric.endsWith('_total');
+  // An ended series keeps its key, and would use up a colour. A rate gets its value with the next report.
+  const lines = replaceLines(own, successors).filter((line) => rates || hasValue(line.read(ranked)));
   const highest = new Set(
     lines
       .map((line) => ({ line, peak: peakOf(line.read(ranked)) }))
@@ -126,23 +161,39 @@ function panelOf(chart: ChartSpec, index: SeriesIndex, ranked: ColumnReader): Pa
     series,
   } as const;
   if (metric === INODES) return { id: 'inodes', full: 1, ...shape };
-  return { id: `metric-${metric}`, metric, rates: metric.endsWith('_total'), ...shape };
+  const drawn = successors.length > 0 && chart.successor ? chart.successor : metric;
+  return { id: `metric-${metric}`, metric: drawn, rates, ...shape };
 }
 
-/** The sum remains only for the times without programs, such as those before an upgrade of the agent. */
-function splitByProgram(sum: Line, programs: readonly IndexedSeries[], ranked: ColumnReader): Line[] {
-  const lines = programs.map(({ key, labels }): Line => ({
-    label: labels['program'] ?? '',
-    read: (reader) => reader.read(key),
+/** The user is part of the name only if several users run the program. */
+function nameProgram({ labels }: IndexedSeries, all: readonly IndexedSeries[]): string | undefined {
+  const { program, user } = labels;
+  if (program === undefined) return undefined;
+  const isShared = all.some((other) => other.labels['program'] === program && other.labels['user'] !== user);
+  return isShared && user !== undefined ? `${program} (${user})` : program;
+}
+
+/** The sums remain only for the times without programs, such as those before an upgrade of the agent. */
+function replaceLines(sums: Line[], programs: readonly IndexedSeries[]): Line[] {
+  if (programs.length === 0) return sums;
+  const lines = programs.map((series): Line => ({
+    label: nameProgram(series, programs) ?? '',
+    read: (reader) => reader.read(series.key),
   }));
-  const readUnsplit = (reader: ColumnReader): Column => {
-    const columns = lines.map((line) => line.read(reader));
-    return sum
-      .read(reader)
-      .map((value, at) => (columns.some((column) => column[at] !== null) ? null : value));
-  };
-  const hasUnsplit = readUnsplit(ranked).some((value) => value !== null);
-  return hasUnsplit ? [...lines, { ...sum, read: readUnsplit }] : lines;
+  const keys = programs.map(({ key }) => key);
+  const id = `sum of ${keys.join()}`;
+  const remaining = sums.map((sum): Line => {
+    const read = (reader: ColumnReader): Column => {
+      const replaced = reader.once(id, () => sumOf(keys.map((key) => reader.read(key)).filter(hasValue)));
+      return sum.read(reader).map((value, at) => (typeof replaced[at] === 'number' ? null : value));
+    };
+    return { ...sum, read };
+  });
+  return [...lines, ...remaining];
+}
+
+function hasValue(column: Column): boolean {
+  return column.some((value) => value !== null);
 }
 
 function inodesUsed(reader: ColumnReader, key: string): Column {

@@ -100,7 +100,7 @@ test('Top names the worst host, its gain in rank and the time of its change', as
   const [hot, steady] = await cells('since');
   expect(hot).toContain(`${new Date(ONSET * 1_000).toTimeString().slice(0, 8)} from 0.70 to 16`);
   expect(steady).toContain('Steady since');
-  await expect.poll(legend, WAIT).toEqual([FORMULA_HOST, 'db-28', 'db-7']);
+  await expect.poll(legend, WAIT).toEqual(['db-7', FORMULA_HOST, 'db-28']);
   await expectAccessible();
   await page.getByRole('link', { name: 'db-7' }).click();
   expect(page.url()).toBe(`${system.url}hosts/db-7?range=1h&${HOUR}`);
@@ -267,5 +267,5 @@ test('a chart of a small fleet opens in Explore with the same hosts', { tags: ['
   await open(`?find=db-2&from=${NOW - 300}&to=${NOW}`);
   await page.locator('.trend').getByRole('link', { name: 'Open Memory used in Explore' }).click(WAIT);
   await page.getByRole('region', { name: 'Result' }).waitFor(WAIT);
-  expect(await page.locator('.legend li').allTextContents()).toEqual(['db-2121 %', 'db-2828 %']);
+  expect(await page.locator('.legend li').allTextContents()).toEqual(['db-2828 %', 'db-2121 %']);
 });

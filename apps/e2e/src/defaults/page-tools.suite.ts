@@ -107,7 +107,7 @@ test('the time zone applies to tables and to the custom range, and survives a re
 
 test('Explore draws the highest series, also of a truncated result, and all series on request', async () => {
   await explore('backlog # a comment');
-  await expect.poll(legend, WAIT).toEqual(QUEUES.slice(-20).map(String));
+  await expect.poll(legend, WAIT).toEqual(QUEUES.slice(-20).map(String).toReversed());
   await explore('backlog < 130');
   await button('Draw all').click();
   await expect.poll(legend, WAIT).toHaveLength(30);
