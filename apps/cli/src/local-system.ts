@@ -44,7 +44,7 @@ export function requireRunningSystem(data: string | undefined): RunningRecord {
  */
 export function useLocalSystem(program: Command, command: Command): string | undefined {
   const { data: given } = program.opts<{ readonly data?: string }>();
-  const named = [program, command].flatMap((owner) => owner.options.filter((one) => isGiven(owner, one)));
+  const named = listLineage(command).flatMap((owner) => owner.options.filter((one) => isGiven(owner, one)));
   const connection = named.find(isConnectionOption);
   // With `--server-files`, `--data` names the source of a backup, or the fresh folder of a restore.
   const { serverFiles = false } = command.opts<{ readonly serverFiles?: boolean }>();
@@ -58,7 +58,7 @@ export function useLocalSystem(program: Command, command: Command): string | und
   }
   const data = findDataFolder(given);
   try {
-    applyRecord(requireRunningSystem(data), program, command);
+    applyRecord(requireRunningSystem(data), command);
     program.setOptionValue('data', data);
     applySavedRedis(data as string, command);
     return undefined;
@@ -68,12 +68,12 @@ export function useLocalSystem(program: Command, command: Command): string | und
   }
 }
 
-function applyRecord(record: RunningRecord, program: Command, command: Command): void {
+function applyRecord(record: RunningRecord, command: Command): void {
   const { brokers, gateway, configSync, credentials, accessFile } = record;
   const values: Record<string, unknown> = { broker: brokers.join(','), gateway, configSync, ...credentials };
   // `access init` and a file access.json belong to processes that the user starts.
   const usesOwnRules = command.name() === 'init' || existsSync('access.json');
-  for (const owner of [program, command]) {
+  for (const owner of listLineage(command)) {
     for (const option of owner.options) {
       const name = option.attributeName();
       const isAccessFile = option.envVar === ACCESS_VARIABLE && !usesOwnRules;
@@ -90,6 +90,11 @@ function applySavedRedis(data: string, command: Command): void {
   if (option === undefined || isGiven(command, option)) return;
   const { redis } = readSettings(data, (name) => name === 'redis');
   command.setOptionValueWithSource(option.attributeName(), redis, 'config');
+}
+
+/** A subcommand also uses the options of its parents, as `alerts test` uses `--gateway` of `alerts`. */
+function listLineage(command: Command): Command[] {
+  return command.parent === null ? [command] : [...listLineage(command.parent), command];
 }
 
 /** A repeatable option holds a list. */

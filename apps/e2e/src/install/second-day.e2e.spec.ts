@@ -45,6 +45,7 @@ test('the CLI finds a secured system from its folder, unless others can write th
   expect(await shell.countReports()).toMatchObject({ count: 3 });
   expect(await other.run('access', 'list', '--data', data)).toMatchObject(outcome(0, 'operator'));
   expect(await shell.run('store', 'stats')).toMatchObject({ code: 0 });
+  expect(await shell.run('alerts', 'history')).toMatchObject({ code: 0 });
   const elsewhere = ['status', '--broker', `https://127.0.0.1:${shell.portBase}`];
   expect((await shell.run(...elsewhere)).code).not.toBe(0);
   expect(await shell.run(...elsewhere, '--data', data)).toMatchObject(outcome(64, 'omit --broker'));
