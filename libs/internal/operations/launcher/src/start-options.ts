@@ -52,6 +52,8 @@ export interface StartOptions {
   readonly unsaved?: readonly string[];
   /** The names of all settings of this start, if there are any. */
   readonly used?: readonly string[];
+  /** The settings that `--unset` names. */
+  readonly unset?: readonly string[];
   readonly replacesRedis?: boolean;
   /** Set by `--save`. */
   readonly toSave?: Settings;
@@ -88,6 +90,7 @@ export function parseStartOptions(
       ...(taken.length > 0 && { taken, variables }),
       ...(used.length > 0 && { used }),
       ...(unsaved.length > 0 && { unsaved }),
+      ...(flags.unset !== undefined && { unset: flags.unset }),
       ...(flags.save === true && { toSave: listSettingsToSave(values, cwd) }),
     };
   } catch (error) {

@@ -68,6 +68,16 @@ test('a start names the unsaved settings of the last start that it lacks', async
   expect(describeForgotten(parse(['--demo=2'], variables))).toBeUndefined();
 });
 
+test('every start names a forgotten webhook, until it is unset', async () => {
+  const { parse } = createFolder();
+  await writeLastStart(parse(['--webhook-url=http://w', '--demo=1']));
+  await writeLastStart(parse());
+  await writeLastStart(parse());
+  expect(describeForgotten(parse())).toContain('had --webhook-url, which');
+  await writeLastStart(parse(['--unset=webhook-url']));
+  expect(describeForgotten(parse())).toBeUndefined();
+});
+
 test('--unset listen also omits advertise', async () => {
   const { parse, save } = createFolder();
   await save(['--listen=0.0.0.0', '--advertise=m1.example']);
