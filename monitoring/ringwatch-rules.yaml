@@ -1372,8 +1372,9 @@ groups:
           severity: critical
         annotations:
           summary: The agents of the joined machines cannot connect
-          description: The system runs without --listen, so the agents buffer their reports. Start it with `--listen
-            ADDRESS --save`, or run `ringwatch join release HOST` for each machine that is gone.
+          description: The system runs without --listen or at another address, so the agents buffer their reports. Start
+            it with the flags that `ringwatch health` names, or run `ringwatch join release HOST` for each
+            machine that is gone.
       - alert: RingwatchConfigurationLost
         expr: max by (job) (last_over_time(ringwatch_health_check_failing{check="consul-lost"}[1m])) > 0
         labels:

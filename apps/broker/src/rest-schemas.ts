@@ -199,9 +199,14 @@ export const statusAnswer = z
       .array(backend)
       .optional()
       .meta({ description: 'The stores and servers that this broker uses' }),
-    lockedOut: z.object({ hosts: count, flags: z.string() }).optional().meta({
-      description: 'Present while joined machines cannot connect. Starting with `flags` admits them',
-    }),
+    lockedOut: z
+      .object({ hosts: count, flags: z.string(), isMoved: z.boolean().optional() })
+      .optional()
+      .meta({
+        description:
+          'Present while joined machines cannot connect, with `isMoved` because the address has changed. ' +
+          'Starting with `flags` admits them',
+      }),
     formerHosts: z.object({ hosts: count, example: z.string() }).optional().meta({
       description: 'Present while hosts that this broker found in the store have not reported to its new log',
     }),

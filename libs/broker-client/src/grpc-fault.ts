@@ -36,8 +36,13 @@ function connectionDetail(details: string, broker = 'the broker'): string | unde
       details,
     )?.[1];
   if (cause === undefined) return undefined;
-  return `cannot connect to ${broker}: ${CAUSES[cause] ?? cause}`;
+  const remedy = cause.startsWith('self-signed certificate in certificate chain') ? OTHER_CA : '';
+  return `cannot connect to ${broker}: ${CAUSES[cause] ?? cause}${remedy}`;
 }
+
+const OTHER_CA =
+  '; the server has a CA that this client does not trust. If the server was replaced, restore its files, ' +
+  'or join this machine again';
 
 const CAUSES: Readonly<Record<string, string>> = {
   undefined: 'no connection was established',

@@ -15,9 +15,10 @@ import type { StorageMetrics } from './storage-metrics.ts';
 
 /** The longest time by which a slow Consul or disk delays the status. */
 const REFRESH_WAIT_MS = 500;
+const RECONNECT_MS = 20_000;
 
 interface HealthSources {
-  readonly opened: Pick<OpenedPartitions, 'store' | 'shared' | 'finder'> & {
+  readonly opened: Pick<OpenedPartitions, 'store' | 'shared' | 'finder' | 'partitions'> & {
     readonly storageMetrics: StorageMetrics;
   };
   readonly configSync: ConfigSyncContact;
@@ -74,11 +75,21 @@ export class BrokerHealth {
   async #countLockedOut(): Promise<void> {
     const { formerListen } = this.service.config;
     if (formerListen === undefined) return;
-    const { accessFile, flags } = parseFormerListen(formerListen);
+    const { accessFile, flags, movedAtMs } = parseFormerListen(formerListen);
     const { ClosedEnrolment } = await import('@ringwatch/enrolment');
     const listing = await new ClosedEnrolment(accessFile, clock).list();
-    const hosts = listing.hosts.filter(({ state }) => state === 'active').length;
-    this.#lockedOut = hosts === 0 ? undefined : { hosts, flags };
+    const isMoved = movedAtMs !== undefined;
+    const joined = listing.hosts.filter(({ state }) => state === 'active');
+    const { length: hosts } = joined.filter(({ hostId }) => !isMoved || this.#isSilent(hostId, movedAtMs));
+    this.#lockedOut = hosts === 0 ? undefined : { hosts, flags, ...(isMoved && { isMoved }) };
+  }
+
+  /** Whether the host has reported only before `sinceMs`, although it has had time to reconnect. */
+  #isSilent(hostId: string, sinceMs: number): boolean {
+    if (clock.nowMs() - sinceMs < RECONNECT_MS) return false;
+    const { partitions } = this.sources.opened;
+    const host = partitions.local.get(partitions.partitionOf(hostId))?.replica.state.hosts.get(hostId);
+    return host !== undefined && host.retirement === undefined && host.lastSeenMs < sinceMs;
   }
 
   #listStores(): Backend[] {

@@ -5,7 +5,7 @@
 // @module-tag redis
 // @module-tag consul
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -13,6 +13,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startConsul, startRedis, type Server } from '../../../../tools/services/index.mjs';
 import { launchChromium } from '../browser.ts';
 import { configure } from '../chaos/configuration.ts';
+import { OperatorShell } from '../install/operator-shell.ts';
 import { freePortBase, launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { required } from '../required-server.ts';
 import { runCli } from './watched-broker.ts';
@@ -159,4 +160,25 @@ test('a start without --listen fails health until the machines are released', PA
   expect(await cli('join', 'release', 'web-1', `--gateway=${system.url}`)).toMatchObject({ code: 0 });
   await expect.poll(strictHealth, WAIT).toEqual(WELL);
   await expect.poll(read, WAIT).toBe('');
+});
+
+test('another address fails health while a joined machine stays silent', { tags: ['full'] }, async () => {
+  await start('--listen=127.0.0.2');
+  const script = join(data, 'secrets', 'join-command.sh');
+  const flags = ['--no-start', '--dir', join(root, 'moved'), '--host-id', 'web-2'];
+  await promisify(execFile)('sh', [script, ...flags], { cwd: root, env: { ...process.env, TMPDIR: root } });
+  const reports = join(root, 'reports.jsonl');
+  const report = { hostId: 'web-2', timestamp: Math.floor(Date.now() / 1_000), metrics: { load1: 1 } };
+  writeFileSync(reports, JSON.stringify(report));
+  const shell = await OperatorShell.open(join(root, 'shell'));
+  const local = (...words: string[]) => shell.run('--data', data, ...words);
+  expect(await local('store', 'import', reports)).toMatchObject({ code: 0 });
+  await start('--listen=127.0.0.3');
+  const remedy = /1 joined machine.* another address.* --listen 127\.0\.0\.2 --advertise 127\.0\.0\.2/;
+  await expect.poll(() => local('health'), WAIT).toMatchObject(exits(1, remedy));
+  await start('--listen=127.0.0.3');
+  await expect.poll(() => local('health'), WAIT).toMatchObject({ code: 1 });
+  writeFileSync(reports, JSON.stringify({ ...report, timestamp: report.timestamp + 1 }));
+  await local('store', 'import', reports);
+  await expect.poll(() => local('health'), WAIT).toMatchObject({ code: 0 });
 });

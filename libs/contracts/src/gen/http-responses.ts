@@ -721,10 +721,11 @@ export interface BrokerResponses {
       /** Absent before the first contact, and for the broker's store */
       readonly isUp?: boolean;
     }>;
-    /** Present while joined machines cannot connect. Starting with `flags` admits them */
+    /** Present while joined machines cannot connect, with `isMoved` because the address has changed. Starting with `flags` admits them */
     readonly lockedOut?: {
       readonly hosts: number;
       readonly flags: string;
+      readonly isMoved?: boolean;
     };
     /** Present while hosts that this broker found in the store have not reported to its new log */
     readonly formerHosts?: {

@@ -59,8 +59,9 @@ export const CHECKS: readonly Check[] = [
     severity: 'problem',
     title: 'agents locked out',
     advice:
-      'The system runs without --listen, so the agents buffer their reports. Start it with `--listen ' +
-      'ADDRESS --save`, or run `ringwatch join release HOST` for each machine that is gone.',
+      'The system runs without --listen or at another address, so the agents buffer their reports. Start ' +
+      'it with the flags that `ringwatch health` names, or run `ringwatch join release HOST` for each ' +
+      'machine that is gone.',
     find: findLockedOut,
     // The launcher warns of closed listeners even if no machine has joined.
     findAtStart: () => [],
@@ -220,10 +221,11 @@ export const CHECKS: readonly Check[] = [
 function findLockedOut({ brokers }: Evidence): string[] | undefined {
   const lockedOut = brokers?.find(({ status }) => status?.lockedOut)?.status?.lockedOut;
   if (lockedOut === undefined) return brokers && [];
+  const { hosts, flags, isMoved = false } = lockedOut;
+  const cause = isMoved ? 'has another address; join them again, or' : 'runs without --listen;';
   return [
-    `the agents of ${lockedOut.hosts} joined machine(s) are locked out, because the system runs without ` +
-      `--listen; start with ${lockedOut.flags} --save, or run "ringwatch join release HOST" for each ` +
-      'machine that is gone',
+    `the agents of ${hosts} joined machine(s) are locked out, because the system ${cause} start with ` +
+      `${flags} --save, or run "ringwatch join release HOST" for each machine that is gone`,
   ];
 }
 

@@ -44,7 +44,9 @@ export interface BrokerEvidence extends ProcessEvidence {
   readonly status?:
     | {
         readonly backends?: readonly Backend[] | undefined;
-        readonly lockedOut?: { readonly hosts: number; readonly flags: string } | undefined;
+        readonly lockedOut?:
+          | { readonly hosts: number; readonly flags: string; readonly isMoved?: boolean | undefined }
+          | undefined;
         readonly formerHosts?: { readonly hosts: number; readonly example: string } | undefined;
         readonly keySpaceWarning?: string | undefined;
         readonly hostRetentionWarning?: string | undefined;

@@ -4,7 +4,12 @@ import type { RunningSystem } from './summary/announce.ts';
 import { mainOf } from './processes/app-bundles.ts';
 import { describeRunningSystem } from './folder/data-folder.ts';
 import { Endpoints } from './endpoints.ts';
-import { describeClosedListeners, writeListenRecord, type ListenRecord } from './listen/listen-record.ts';
+import {
+  describeClosedListeners,
+  findMove,
+  writeListenRecord,
+  type ListenRecord,
+} from './listen/listen-record.ts';
 import { describeMovedAddress } from './listen/listen-summary.ts';
 import { choosePorts, isExposed } from './ports.ts';
 import { LocalServices } from './services/local-services.ts';
@@ -56,6 +61,7 @@ export async function recordListeners(
     ...listen,
     ports: Object.fromEntries(Object.entries(ports).filter(([name]) => isExposed(name))),
   };
-  await writeListenRecord(data, record);
-  return describeMovedAddress(before, record);
+  const move = findMove(before, record);
+  await writeListenRecord(data, { ...record, move: move ?? before?.move });
+  return before && move && describeMovedAddress(before, move);
 }

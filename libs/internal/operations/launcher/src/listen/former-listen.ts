@@ -1,8 +1,9 @@
-/** Tells the apps of a start without `--listen` where the machines that have joined earlier are listed. */
+/** Tells the apps where the joined machines are listed, if a start may have locked them out. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { quoteShell } from '@ringwatch/kernel/internal/text';
-import { readListenRecord } from './listen-record.ts';
+import { findMove, readListenRecord } from './listen-record.ts';
+import type { Endpoints } from '../endpoints.ts';
 import type { StartOptions } from '../start-options.ts';
 
 /** Returns the value of `--former-listen` for the brokers and the gateway, if the folder has had the flag. */
@@ -10,11 +11,23 @@ export function describeFormerListen(
   { data, listen }: StartOptions,
   env: NodeJS.ProcessEnv,
 ): string | undefined {
-  const accessFile = join(data, 'secrets', 'access.json');
+  const accessFile = accessFileIn(data);
   // With these variables, the operator may admit the same agents by hand.
   const isOpenedByHand = Boolean(env['RINGWATCH_LISTEN'] && env['RINGWATCH_ACCESS']);
   if (listen !== undefined || isOpenedByHand || !existsSync(accessFile)) return undefined;
   const { address = 'ADDRESS', publicHost = address } = readListenRecord(data) ?? {};
   const advertise = publicHost === address ? '' : ` --advertise ${quoteShell(publicHost)}`;
   return JSON.stringify({ accessFile, flags: `--listen ${quoteShell(address)}${advertise}` });
+}
+
+/** Returns the value of `--former-listen` for the brokers, if any start has changed the address. */
+export function describeFormerAddress(data: string, { listen, ports }: Endpoints): string | undefined {
+  if (listen === undefined) return undefined;
+  const before = readListenRecord(data);
+  const move = findMove(before, { ...listen, ports }) ?? before?.move;
+  return move && JSON.stringify({ accessFile: accessFileIn(data), flags: move.flags, movedAtMs: move.atMs });
+}
+
+function accessFileIn(data: string): string {
+  return join(data, 'secrets', 'access.json');
 }

@@ -12,6 +12,26 @@ const FORMAT = 1;
 export interface ListenRecord extends ListenOption {
   /** The ports that leave loopback. */
   readonly ports: Ports;
+  readonly move?: AddressMove | undefined;
+}
+
+/** The last change of the address at which joined machines reach the first broker. */
+export interface AddressMove {
+  readonly atMs: number;
+  /** The flags of `ringwatch start` that undo it. */
+  readonly flags: string;
+}
+
+/** Returns the move that this start makes, if any. */
+export function findMove(before: ListenRecord | undefined, now: ListenRecord): AddressMove | undefined {
+  if (before === undefined) return undefined;
+  const flags: string[] = [];
+  const { brokerGrpc: port } = before.ports;
+  if (before.publicHost !== now.publicHost)
+    flags.push(`--listen ${quoteShell(before.address)} --advertise ${quoteShell(before.publicHost)}`);
+  // The gRPC port is the second of the consecutive ports.
+  if (port !== undefined && port !== now.ports['brokerGrpc']) flags.push(`--port-base ${port - 1}`);
+  return flags.length === 0 ? undefined : { atMs: Date.now(), flags: flags.join(' ') };
 }
 
 /** The record only keeps ports stable and causes warnings, so an unreadable record counts as absent. */

@@ -2,7 +2,7 @@
 import type { JoinInvitation } from '@ringwatch/enrolment';
 import { quoteShell } from '@ringwatch/kernel/internal/text';
 import type { Endpoints } from '../endpoints.ts';
-import type { ListenRecord } from './listen-record.ts';
+import type { AddressMove, ListenRecord } from './listen-record.ts';
 import type { SecuredSystem } from './secured-system.ts';
 
 /** The variables that the CLI needs in addition to the addresses. */
@@ -48,15 +48,9 @@ export function describeLocalClients({ secrets }: SecuredSystem, endpoints: Endp
 `;
 }
 
-/** Returns a warning if the agents that joined earlier know none of the current addresses. */
-export function describeMovedAddress(
-  before: ListenRecord | undefined,
-  now: ListenRecord,
-): string | undefined {
-  if (before === undefined) return undefined;
-  const isSame =
-    before.publicHost === now.publicHost && before.ports['brokerGrpc'] === now.ports['brokerGrpc'];
-  if (isSame) return undefined;
+/** The warning of a start at which the agents that joined earlier know none of the current addresses. */
+export function describeMovedAddress(before: ListenRecord, { flags }: AddressMove): string {
   const former = `port ${before.ports['brokerGrpc']} of ${before.publicHost}`;
-  return `enrolled agents connect to ${former}; if that no longer works, run the join command on them again`;
+  const remedy = `run the join command on them again, or start with ${flags} --save`;
+  return `enrolled agents connect to ${former}; if that no longer works, ${remedy}`;
 }

@@ -4,7 +4,7 @@ import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
 import type { App } from './app-bundles.ts';
 import { chooseCopyUrl } from '../servers/config-copy.ts';
 import type { Endpoints } from '../endpoints.ts';
-import { describeFormerListen } from '../listen/former-listen.ts';
+import { describeFormerAddress, describeFormerListen } from '../listen/former-listen.ts';
 import type { SecuredSystem } from '../listen/secured-system.ts';
 import { brokerNames } from '../ports.ts';
 import { quicPortOf } from '../summary/quic-summary.ts';
@@ -87,7 +87,7 @@ export function planSystem(
   const memory = { RINGWATCH_MEMORY_BYTES: env['RINGWATCH_MEMORY_BYTES'] || String(brokerMemory) };
   const labels = (options.externalLabels ?? []).map((label) => `--external-label=${label}`);
   const configSync = { RINGWATCH_CONFIG_SYNC_GRPC: local('syncGrpc') };
-  const formerListen = { RINGWATCH_FORMER_LISTEN: describeFormerListen(options, env) };
+  const formerListen = describeFormerListen(options, env);
   const consulUrl = consul ?? endpoints.url('sync');
   const copy = chooseCopyUrl(options);
   const backends = [
@@ -110,7 +110,7 @@ export function planSystem(
         RINGWATCH_REDIS_URL: redis,
         RINGWATCH_CONFIG_REDIS_URL: copy,
         ...configSync,
-        ...formerListen,
+        RINGWATCH_FORMER_LISTEN: formerListen ?? describeFormerAddress(options.data, endpoints),
         ...notifications,
         ...memory,
       }),
@@ -134,7 +134,7 @@ export function planSystem(
         RINGWATCH_LAUNCH: describeLaunch(options, endpoints, secured),
         RINGWATCH_CONFIG_SYNC_URL: endpoints.url('sync'),
         ...configSync,
-        ...formerListen,
+        RINGWATCH_FORMER_LISTEN: formerListen,
         ...notifications,
       },
     ),

@@ -6,6 +6,8 @@ const formerListen = z.object({
   accessFile: z.string(),
   /** The flags of `ringwatch start` that admit these machines again. */
   flags: z.string(),
+  /** When the system's address changed, in Unix milliseconds. Undefined: it runs without `--listen`. */
+  movedAtMs: z.number().optional(),
 });
 
 export function parseFormerListen(text: string): z.output<typeof formerListen> {
@@ -13,6 +15,7 @@ export function parseFormerListen(text: string): z.output<typeof formerListen> {
 }
 
 export function formerListenFields() {
-  const description = 'Set by ringwatch start without --listen: the list of the machines that joined earlier';
+  const description =
+    'Set by ringwatch start if joined machines may be locked out: the list of these machines';
   return { formerListen: parsedField(parseFormerListen, description) };
 }
