@@ -35,6 +35,7 @@ async function send(fields: object, message = MESSAGE): Promise<Record<string, u
 
 test.each([
   ['{{ since .StartsAt }} {{ (since .StartsAt).Round 1e9 }} {{ .EndsAt.IsZero }}', '2.9s 3s true'],
+  ['{{ (slice .Labels.Names 0 1).Join "+" }} {{ "-" | (stringSlice "a" "b").Join }}', 'alertname a-b'],
   ['{{ eq .StartsAt.Weekday "Thursday" }} {{ slice .StartsAt.Month 0 3 | toUpper }}', 'true JAN'],
   ['{{ base64encode "é?>>?" }} {{ base64encode "a" }} {{ base64decode "w6k_Pj4_" }}', 'w6k_Pj4_ YQ== é?>>?'],
   [
@@ -57,6 +58,7 @@ test.each([
   ['{{ $a := 1 }}{{ range 9000 }}{{ $a = dict "a" $a }}{{ end }}{{ toJson $a }}', 'deeper than 32'],
   ['{{ $a := "a" }}{{ range 99 }}{{ $a = base64encode $a }}{{ end }}', 'limit of 16384'],
   ['{{ $a := "a" }}{{ range 99 }}{{ $a = join $a (stringSlice $a $a) }}{{ end }}', 'limit of 16384'],
+  ['{{ $a := "a" }}{{ range 99 }}{{ $a = (stringSlice $a $a).Join $a }}{{ end }}', 'limit of 16384'],
   ['{{ $a := list }}{{ range 9000 }}{{ $a = append $a 1 }}{{ end }}', 'limit of 100000 steps'],
   ['{{ range 9000 }}{{ $a := tz "Asia/Tokyo" now }}{{ end }}', 'limit of 100000 steps'],
 ])('%s fails with its reason', (text, reason) => {
@@ -96,6 +98,8 @@ test.each([
   ['{{ block "a" dict "k" .Annotations.summary }}{{ .k }}{{ end }}', COMMAND],
   ['{{ printf "*%s* %s" .Labels.note .Annotations.summary }}', `*&lt;!here&gt;* ${COMMAND}`],
   ['{{ .Annotations.Values | join "|" }}', `*&lt;!here&gt;* is down|${COMMAND}`],
+  ['{{ .Annotations.Values.Join "|" }}', `*&lt;!here&gt;* is down|${COMMAND}`],
+  ['{{ (stringSlice "a" "b").Join .Labels.note }}', 'a&lt;!here&gt;b'],
   ['{{ reReplaceAll ".+" .Labels.note .Annotations.summary }}', '&lt;!here&gt;'],
   ['{{ safeHtml .Labels.note }}', '&lt;!here&gt;'],
 ])('a trusted annotation is markup, and a label value is text: %s', (text, expected) => {
@@ -134,6 +138,7 @@ test.each([
   ['{{ template "email.default.html" . }}', '"email.default.html" is not defined'],
   ['{{ template "slack.default.title" . }}', 'template.Alert has no field named GroupLabels'],
   ['{{ join .Labels.Names }}', 'join has 1 arguments, and needs 2'],
+  ['{{ .Labels.Names.Join 1 }}', 'expected a string'],
   ['{{ .StartsAt | tz "Europe/Pari" }}', '"Europe/Pari" is unknown'],
   ['{{ printf "%%p %-8U" 1 }}', 'printf does not support %-8U'],
   ['{{ index (list 1 .) 1 | printf "%#v" }}', 'printf does not support %#v'],
@@ -154,6 +159,7 @@ test.each([
   '{{ $last := "" }}{{ range .Alerts }}{{ if $last }}{{ $last.Status }}{{ end }}{{ $last = . }}{{ end }}',
   '{{ define "a" }}{{ with . }}{{ template "a" slice . 1 }}{{ end }}{{ end }}{{ template "a" .Alerts }}',
   '{{ (index (list 1 .) 1).Status }} {{ slice .Receiver 0 9 }} {{ humanizeDuration .CommonLabels.age }}',
+  '{{ .CommonLabels.Values.Join ", " }} {{ .GroupLabels.SortedPairs.Names.Join " " }}',
 ])('a valid template has no finding: %s', async (text) => {
   expect((await read({ text })).warnings).toEqual([]);
 });

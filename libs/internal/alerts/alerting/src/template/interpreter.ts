@@ -173,7 +173,7 @@ export class Interpreter implements CallContext {
       let value = this.#command([head.of], dot);
       this.spend(head.path.length + stepsOf(args[0]));
       for (const [i, name] of head.path.entries())
-        value = memberOf(value, name, i === head.path.length - 1 ? args : []);
+        value = this.#member(value, name, i === head.path.length - 1 ? args : []);
       // A label's value costs nothing, but the text of a map is built on each use.
       if (head.path.at(-1) === 'String') this.spend(stepsOf(value));
       return value;
@@ -184,6 +184,14 @@ export class Interpreter implements CallContext {
     if (head.kind === 'constant' && typeof head.value === 'string' && this.escaping.trustsConstants)
       return trust(head.value);
     return head.kind === 'dot' ? dot : head.value;
+  }
+
+  #member(owner: Value, name: string, args: readonly Value[]): Value {
+    const result = memberOf(owner, name, args);
+    if (name !== 'Join' || args.length === 0 || typeof result !== 'string') return result;
+    // The method costs and escapes as the function `join` does.
+    this.spend(stepsOf(owner) + stepsOf(result));
+    return markResult('join', [args[0], owner], result, this.escaping.escape);
   }
 
   #call(name: string, operands: readonly Operand[], dot: Value): Value {

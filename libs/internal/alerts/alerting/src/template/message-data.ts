@@ -74,7 +74,13 @@ export function messageDataOf(
 }
 
 export function stringList(items: readonly Value[]): GoList {
-  return { kind: 'list', type: '[]string', items };
+  return {
+    kind: 'list',
+    type: '[]string',
+    items,
+    members: { Join: (separator) => joinBounded(items, stringOf(separator), stringOf) },
+    slice: (start, end) => stringList(items.slice(start, end)),
+  };
 }
 
 export function stringsOf(value: Value): string[] {
