@@ -5,6 +5,7 @@ import type { Cluster, ClusterLoad, ClusterMember } from '@ringwatch/contracts';
 import { nameOf as nameOfMember } from '@ringwatch/health';
 import { Failure, tableCell, type Recovery, formatBytes } from '@ringwatch/operator-client';
 import type { Build } from '@ringwatch/service/internal';
+import { displayWidth } from './display-width.ts';
 
 type Members = readonly ClusterMember[];
 
@@ -162,11 +163,11 @@ export function recoveryText(recovery: Recovery, members: Members, isDone = fals
 /** Formats rows as left-aligned columns. */
 export function table(rows: readonly string[][]): string {
   const widths = (rows[0] ?? []).map((_, column) =>
-    rows.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), 0),
+    rows.reduce((width, row) => Math.max(width, displayWidth(row[column] ?? '')), 0),
   );
   const lines = rows.map((row) =>
     row
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .map((cell, column) => cell + ' '.repeat(Math.max(0, (widths[column] ?? 0) - displayWidth(cell))))
       .join('  ')
       .trimEnd(),
   );

@@ -10,6 +10,7 @@ import { listCopyWarnings } from './copy-warnings.ts';
 import { findRuleFiles, findVanished, OwnerNames, SYNC_PREFIX } from './find-rule-files.ts';
 import { listRuleFiles } from './listed-files.ts';
 import { readRuleFiles, titleOf, type RuleFiles } from './rule-file.ts';
+import { titleByKey } from './rule-titles.ts';
 import { StoredRules } from './stored-rules.ts';
 import { describeEmptied, reviewDeletions, type DeletionReview } from './sync-guard.ts';
 
@@ -198,18 +199,24 @@ async function storeRules(
     (kind) => `${rules.filter(({ action }) => action === kind).length} ${kind}`,
   );
   if (prune) counts.push(`${pruned.length} deleted`);
+  const nameOf = new Map(stored.documents.map(({ key, value }) => [key, value.record ?? value.name]));
+  const storedTitle = (key: string): string => titleByKey({ key, name: nameOf.get(key) ?? key });
   const lines = [
-    ...rules.flatMap(({ key, file, action, replacesBuiltIn, disabled }) => {
+    ...rules.flatMap(({ key, name, file, action, replacesBuiltIn, disabled }) => {
       const origin = result.files.length > 1 ? ` of ${file}` : '';
       const note = replacesBuiltIn ? ', which replaces the built-in rule' : '';
       return action === 'unchanged'
         ? []
-        : [`${action} ${key}${origin}${note}${disabled ? ' (disabled)' : ''}`];
+        : [`${action} ${titleByKey({ key, name })}${origin}${note}${disabled ? ' (disabled)' : ''}`];
     }),
-    ...pruned.map((key) => `deleted ${key} of ${fileOf.get(key)}`),
-    ...kept.map((key) => `kept ${key}, which ${fileOf.get(key)} no longer has; --prune deletes it`),
+    ...pruned.map((key) => `deleted ${storedTitle(key)} of ${fileOf.get(key)}`),
+    ...kept.map(
+      (key) => `kept ${storedTitle(key)}, which ${fileOf.get(key)} no longer has; --prune deletes it`,
+    ),
     ...plan.unowned.map(
-      (key) => `kept ${key}, which is in an imported group but belongs to ${fileOf.get(key) ?? 'no file'}`,
+      (key) =>
+        `kept ${storedTitle(key)}, which is in an imported group ` +
+        `but belongs to ${fileOf.get(key) ?? 'no file'}`,
     ),
     ...warnings.map((warning) => `warning: ${warning}`),
     `${counts.join(', ')}${dryRun ? '; dry run: nothing was written' : ''}`,

@@ -9,6 +9,7 @@ import { gatewayOption } from '../query/gateway-flag.ts';
 import { withTimeRange } from '../time-range.ts';
 import { checkRules, importRules, syncRules } from './import-rules.ts';
 import { previewRules, type PreviewFlags } from './preview-rules.ts';
+import { needsName, titleByKey } from './rule-titles.ts';
 import { StoredRules } from './stored-rules.ts';
 
 type Print = CommandContext['print'];
@@ -65,61 +66,71 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
   add('list', 'list the built-in and the stored rules').action(async (_: unknown, command: Command) =>
     listRules(await StoredRules.read(flagsOf(command)), print),
   );
-  add('delete <keys...>', 'delete stored rules; a replaced built-in rule applies again')
+  add('delete <keys...>', 'delete stored rules by key or name; a replaced built-in rule applies again')
     .option('--dry-run', 'list the rules and delete nothing')
     .action(async (keys: string[], { dryRun = false }: DeletionFlags, command: Command) =>
-      deleteRules(await StoredRules.read(flagsOf(command)), [...new Set(keys)], dryRun, print),
+      deleteRules(await StoredRules.read(flagsOf(command)), keys, dryRun, print),
     );
   for (const [verb, description] of [
-    ['disable', 'stop evaluating rules, built-in or stored'],
-    ['enable', 'evaluate disabled rules again'],
+    ['disable', 'stop evaluating built-in or stored rules, by key or name'],
+    ['enable', 'evaluate disabled rules again, by key or name'],
   ] as const) {
     add(`${verb} <keys...>`, description).action(async (keys: string[], _: unknown, command: Command) =>
-      switchRules(await StoredRules.read(flagsOf(command)), [...new Set(keys)], `${verb}d`, print),
+      switchRules(await StoredRules.read(flagsOf(command)), keys, `${verb}d`, print),
     );
   }
 }
 
 function listRules(stored: StoredRules, print: Print): void {
   const [rules, { unreadable }] = [stored.list(), stored];
-  const rows = rules.map(({ key, group, labels, state, origin, isRecording, name, file = '-' }) =>
-    [key, group, labels['severity'] ?? '-', state, origin, isRecording ? name : '-', file].map(tableCell),
+  const rows = rules.map((rule) => {
+    const { key, group, labels, state, origin, isRecording, name, file = '-' } = rule;
+    const cells = [key, group, labels['severity'] ?? '-', state, origin, isRecording ? name : '-', file];
+    return (needsName(rule) ? [...cells, name] : cells).map(tableCell);
+  });
+  const broken = rules.flatMap((rule) =>
+    rule.broken === undefined ? [] : [`${titleByKey(rule)}: ${rule.broken}`],
   );
-  const broken = rules.flatMap((rule) => (rule.broken === undefined ? [] : [`${rule.key}: ${rule.broken}`]));
   const header = ['KEY', 'GROUP', 'SEVERITY', 'STATE', 'ORIGIN', 'RECORDS', 'FILE'];
+  // The column is last, so that scripts find the other columns in their places.
+  if (rules.some(needsName)) header.push('NAME');
   print({ rules, unreadable }, table([header, ...rows]) + asLines([...broken, ...unreadable]));
 }
 
 async function deleteRules(
   stored: StoredRules,
-  keys: readonly string[],
+  keysOrNames: readonly string[],
   dryRun: boolean,
   print: Print,
 ): Promise<void> {
+  const rules = stored.getAll(keysOrNames);
+  const keys = rules.map(({ key }) => key);
   for (const key of keys) stored.checkStored(key);
-  const note = (key: string): string =>
-    builtInRule(key) === undefined ? '' : '; the built-in rule applies again';
+  const titles = rules.map(
+    (rule) =>
+      titleByKey(rule) + (builtInRule(rule.key) === undefined ? '' : '; the built-in rule applies again'),
+  );
   if (dryRun)
     return print(
       { dryRun, matched: keys, deleted: [] },
-      asLines(keys.map((key) => `would delete ${key}${note(key)}`)),
+      asLines(titles.map((title) => `would delete ${title}`)),
     );
   for (const key of keys) await stored.delete(key);
-  print({ deleted: keys }, asLines(keys.map((key) => `deleted ${key}${note(key)}`)));
+  print({ deleted: keys }, asLines(titles.map((title) => `deleted ${title}`)));
 }
 
 async function switchRules(
   stored: StoredRules,
-  keys: readonly string[],
+  keysOrNames: readonly string[],
   state: 'disabled' | 'enabled',
   print: Print,
 ): Promise<void> {
-  for (const key of keys) stored.get(key);
   const rules: { key: string; state: string; changed: boolean }[] = [];
-  for (const key of keys)
-    rules.push({ key, state, changed: await stored.setDisabled(key, state === 'disabled') });
-  print(
-    { rules },
-    asLines(rules.map(({ key, changed }) => (changed ? `${state} ${key}` : `${key} is already ${state}`))),
-  );
+  const lines: string[] = [];
+  for (const rule of stored.getAll(keysOrNames)) {
+    const changed = await stored.setDisabled(rule.key, state === 'disabled');
+    rules.push({ key: rule.key, state, changed });
+    lines.push(changed ? `${state} ${titleByKey(rule)}` : `${titleByKey(rule)} is already ${state}`);
+  }
+  print({ rules }, asLines(lines));
 }

@@ -1,6 +1,7 @@
 /** Reads and writes the family `alert-rules` through config-sync. */
 import { documentOf, type RuleDocument } from '@ringwatch/alerting';
 import { listManagedRules, type ListedRule, type StoredRule } from '@ringwatch/alerting/internal';
+import { isSameName } from '@ringwatch/kernel/internal/text';
 import {
   CONFIG_SYNC_REMEDY,
   ConfigApi,
@@ -43,12 +44,24 @@ export class StoredRules {
     return listManagedRules(this.documents);
   }
 
-  /** @throws {Failure} if no rule has the key. */
-  get(key: string): ListedRule {
-    const rule = this.list().find((one) => one.key === key);
-    if (rule === undefined)
-      throw new Failure(`no rule has the key "${key}"; "ringwatch rules list" shows the keys`);
-    return rule;
+  /** Finds a rule by its key, or else by its name. @throws {Failure} unless there is exactly one. */
+  get(keyOrName: string): ListedRule {
+    const rules = this.list();
+    const keyed = rules.find(({ key }) => key === keyOrName);
+    if (keyed !== undefined) return keyed;
+    const named = rules.filter(({ name }) => isSameName(name, keyOrName));
+    const [first] = named;
+    if (first === undefined)
+      throw new Failure(`no rule has the key "${keyOrName}"; "ringwatch rules list" shows the keys`);
+    if (named.length === 1) return first;
+    const keys = named.map(({ key, group }) => `${key} (group ${group})`).join(', ');
+    throw new Failure(`${named.length} rules have the name "${keyOrName}"; pass one of their keys: ${keys}`);
+  }
+
+  /** Like {@link get}. A rule that is given twice is returned once. */
+  getAll(keysOrNames: readonly string[]): ListedRule[] {
+    const rules = keysOrNames.map((each) => this.get(each));
+    return [...new Map(rules.map((rule) => [rule.key, rule])).values()];
   }
 
   async put(key: string, value: RuleDocument, option?: 'allowBroken'): Promise<void> {
@@ -72,7 +85,6 @@ export class StoredRules {
 
   /** @throws {Failure} unless a document has the key. */
   checkStored(key: string): void {
-    this.get(key);
     if (this.#find(key) === undefined)
       throw new Failure(`the built-in rule ${key} cannot be deleted; use "ringwatch rules disable ${key}"`);
   }

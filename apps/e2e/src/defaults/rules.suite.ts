@@ -105,6 +105,34 @@ test('a built-in rule is disabled and enabled, but not deleted', async () => {
   await expect(cli('rules', 'delete', 'HostOffline')).rejects.toThrow('rules disable HostOffline');
 });
 
+test('the commands accept and show names in any language', async () => {
+  const file = join(folder, 'names.yml');
+  const names = ['负载过高', 'Mémoire faible', '内存不足', '内存不足'];
+  const rules = names.map((alert, i) => ({ alert, expr: `vector(${i})` }));
+  writeFileSync(file, JSON.stringify({ groups: [{ name: '主机', interval: '1s', rules }] }));
+  expect(await cli('rules', 'import', file)).toContain('created rule (负载过高)\n');
+  onTestFinished(async () => void (await cli('rules', 'delete', '负载过高', 'rule.2', 'rule.3')));
+  expect(await cli('rules', 'list')).toMatch(/^rule\.2 +主机 .* 内存不足$/m);
+  await expect.poll(() => query('ALERTS{alertname="负载过高"}'), WAIT).toHaveLength(1);
+  const silenced = await cli(
+    'silence',
+    'add',
+    'alertname=负载过高',
+    '-c',
+    '维护',
+    '--for',
+    '1m',
+    '--gateway',
+    system.url,
+  );
+  expect(silenced).toContain('it matches 1 of');
+  await cli('silence', 'expire', /silence (\S+)/.exec(silenced)?.[1] ?? '', '--gateway', system.url);
+  expect(await cli('rules', 'disable', '负载过高', 'rule')).toBe('disabled rule (负载过高)\n');
+  expect(await cli('rules', 'enable', '负载过高')).toBe('enabled rule (负载过高)\n');
+  await expect(cli('rules', 'disable', '内存不足')).rejects.toThrow('rule.2 (group 主机), rule.3');
+  expect(await cli('rules', 'delete', 'Mémoire faible'.normalize('NFD'))).toContain('deleted M_moire_faible');
+});
+
 test('check counts recording rules, and preview warns about a selector without series', async () => {
   const file = join(folder, 'team.yml');
   const rules = [

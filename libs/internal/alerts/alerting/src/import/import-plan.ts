@@ -1,5 +1,6 @@
 /** Assigns document keys to the rules of files, so that a repeated import changes nothing. */
 import { isDeepStrictEqual } from 'node:util';
+import { freeRuleKey } from '@ringwatch/kernel/internal/text';
 import { builtInRule } from '../built-in-rules.ts';
 import type { RuleDocument } from '../rule-document.ts';
 import { pairRules, type FileRule, type ImportScope, type StoredRule } from './pair-rules.ts';
@@ -19,9 +20,6 @@ export interface ImportPlan {
   readonly unowned: readonly string[];
 }
 
-/** Leaves room for a suffix within the 128 characters of a key. */
-const STEM_CHARS_MAX = 120;
-
 const isBuiltInKey = (key: string): boolean => builtInRule(key) !== undefined;
 
 function valueAt(key: string, { name, group, document }: FileRule, stored?: StoredRule): RuleDocument {
@@ -36,15 +34,8 @@ function valueAt(key: string, { name, group, document }: FileRule, stored?: Stor
 
 /** A recording rule never gets the key of a built-in rule, which it would replace. */
 function freeKey({ name, document }: FileRule, taken: ReadonlySet<string>): string {
-  const stem =
-    name
-      .replaceAll(/[^\w.-]+/g, '_')
-      .replace(/^[_.-]+/, '')
-      .slice(0, STEM_CHARS_MAX) || 'rule';
   const isReserved = (key: string): boolean => document.record !== undefined && isBuiltInKey(key);
-  let key = stem;
-  for (let count = 2; taken.has(key) || isReserved(key); count++) key = `${stem}.${count}`;
-  return key;
+  return freeRuleKey(name, (key) => taken.has(key) || isReserved(key));
 }
 
 /** @param sources each has the field `file`, unless the cluster is too old for it. */

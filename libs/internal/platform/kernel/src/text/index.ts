@@ -18,3 +18,4 @@ export {
 export { jsonDiff, type FieldChange } from './json-diff.ts';
 export { findPasteError } from './paste-errors.ts';
 export { quoteShell } from './quote-shell.ts';
+export { freeRuleKey, isSameName } from './rule-names.ts';
