@@ -13,6 +13,7 @@ import { AlertSince } from './alert-marks.tsx';
 import { alertQueries } from './alert-queries.ts';
 import { AlertmanagerLink, forwardedMatchersOf, RoutingNote } from './alert-routing.tsx';
 import { OtherAnnotations, RunbookLink, Summary } from './annotations.tsx';
+import { HostChartLink } from './host-chart-link.tsx';
 import { EditRuleButton } from './rule-dialogs.tsx';
 import { SilenceButton } from './silence-dialog.tsx';
 
@@ -60,6 +61,7 @@ export function AlertCard({ alert, route, hasChart }: AlertCardProps): JSX.Eleme
           ))}
         </ul>
         <div class="alert-actions">
+          <HostChartLink annotations={annotations} frozen={route.frozen} />
           <RunbookLink annotations={annotations} />
           <AlertChangesLink labels={labels} rule={rule} activeAt={alert.activeAtMs / 1_000} />
           {!showsChart && rule.query !== '' && (

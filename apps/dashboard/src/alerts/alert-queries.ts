@@ -6,11 +6,13 @@ import type { SyntaxNode } from '@lezer/common';
 import { parser } from '@prometheus-io/lezer-promql';
 import { promqlName, promqlString } from '@ringwatch/host-measures';
 import type { Labels } from '../chart/prometheus-api.ts';
+import { inferUnit, unitOfTemplates } from '../format/query-unit.ts';
 import { unitOf, type Unit } from '../format/units.ts';
+import { findMeasureChoice } from '../rules/measure-rule.ts';
 import type { AlertRule } from './rules-api.ts';
 
 export interface AlertQueries {
-  /** The charted part of the rule's expression, as written. */
+  /** The charted part of the rule's expression, as written, or the title of its measure. */
   readonly title: string;
   readonly value: string;
   /** Undefined unless the rule is a comparison. */
@@ -30,11 +32,6 @@ const COMPARISONS = ['Eql', 'Neq', 'Gte', 'Gtr', 'Lte', 'Lss'];
 const SCALAR_CALL = /^(?:scalar|time|pi)\b/;
 /** Operations that create labels, or whose result for one series depends on the other series. */
 const OPAQUE = /^(?:label_|absent|scalar|vector|info|topk|bottomk|limit|count_values|histogram_quantiles)/i;
-const TEMPLATE_UNITS: readonly (readonly [RegExp, Unit])[] = [
-  [/humanizePercentage/, 'percent'],
-  [/humanizeDuration/, 'seconds'],
-  [/humanize1024/, 'bytes'],
-];
 
 export function alertQueries(
   rule: Pick<AlertRule, 'query' | 'labels' | 'annotations'>,
@@ -47,16 +44,23 @@ export function alertQueries(
   const { topNode } = parser.parse(text);
   const [value, threshold] = sidesOf(topNode.getChild('Expr') ?? topNode, text);
   const title = text.slice(value.from, value.to);
-  const templates = Object.values(rule.annotations).join('\n');
-  const isGauge = value.name === 'VectorSelector' && !/^\w*_total\b/.test(title);
+  const choice = findMeasureChoice(title);
+  const { summary = '', ...annotations } = rule.annotations;
   return {
-    title,
+    title: choice?.measure.title ?? title,
     value: restrict(value, text, own),
     threshold: threshold && restrict(threshold, text, own),
     unit:
-      TEMPLATE_UNITS.find(([pattern]) => pattern.test(templates))?.[1] ??
-      (isGauge ? unitOf(/^\w*/.exec(title)?.[0] ?? '') : 'number'),
+      choice?.measure.unit ??
+      unitOfTemplates([summary, ...Object.values(annotations)]) ??
+      unitOfSide(value, title),
   };
+}
+
+function unitOfSide(side: SyntaxNode, source: string): Unit {
+  if (side.name !== 'VectorSelector') return inferUnit(source) ?? 'number';
+  const name = /^\w*/.exec(source)?.[0] ?? '';
+  return name.endsWith('_total') ? 'number' : unitOf(name);
 }
 
 function sidesOf(node: SyntaxNode, text: string): readonly [value: SyntaxNode, threshold?: SyntaxNode] {

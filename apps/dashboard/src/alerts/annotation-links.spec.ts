@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { fillAnnotations, splitLinks } from './annotation-links.ts';
+import { fillAnnotations, splitHostChartUrl, splitLinks } from './annotation-links.ts';
 
 test.each([
   ['https://runbooks.example/a_(b)', ['https://runbooks.example/a_(b)']],
@@ -25,4 +25,15 @@ test('a past alert has the annotations that need only its labels', () => {
     summary: 'db is slow',
     runbook_url: 'https://runbooks.example/slow',
   });
+});
+
+test.each([
+  [
+    'https://example.com/rw/hosts/a%20b?range=1h&chart=cpu',
+    { path: '/hosts/a%20b', search: '?range=1h&chart=cpu' },
+  ],
+  ['/hosts/?range=1h&id=a%2Fb', { path: '/hosts/', search: '?range=1h&id=a%2Fb' }],
+  ['https://inventory.example.com/hosts/a?tab=charts', undefined],
+])("the chart URL %s opens %j on a host's page", (url, parts) => {
+  expect(splitHostChartUrl(url)).toEqual(parts);
 });

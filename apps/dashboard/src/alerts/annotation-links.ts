@@ -1,15 +1,34 @@
 /** Finds the links in annotations. Only http and https URLs are links, so a link cannot run a script. */
 import type { Labels } from '../chart/prometheus-api.ts';
+import type { ChartTopic } from '../host/chart-topics.ts';
 
 export interface TextPart {
   readonly text: string;
   readonly isLink: boolean;
 }
 
+export const CHART_URL = 'chart_url';
 export const RUNBOOK_NAMES = ['runbook_url', 'runbook'];
 /** Punctuation at the end belongs to the sentence. */
 const URL_IN_TEXT = /\b(https?:\/\/[^\s<>"|]*[^\s<>"|'.,;:!?)\]])/i;
 const LABEL_REFERENCE = /\{\{\s*(?:\$labels|\.Labels)\.(\w+)\s*\}\}/g;
+
+/** The link of built-in rules and {@link hostChartTemplate}. Without an external URL, it is a path. */
+const HOST_CHART_URL = /(\/hosts\/[^/?]*)(\?range=1h(?:&\S*)?)$/;
+
+/** Returns the template of the annotation `chart_url`. Without a topic, it links to the top of the page. */
+export function hostChartTemplate(topic: ChartTopic | undefined): string {
+  const chart = topic === undefined ? '' : `&chart=${topic}`;
+  return `{{ $externalURL }}/hosts/?range=1h${chart}&id={{ $labels.instance | urlquery }}`;
+}
+
+/** Returns undefined for any other URL than that of a chart on a host's page. */
+export function splitHostChartUrl(
+  url: string,
+): { readonly path: string; readonly search: string } | undefined {
+  const [, path, search] = HOST_CHART_URL.exec(url) ?? [];
+  return path === undefined || search === undefined ? undefined : { path, search };
+}
 
 export function isWebUrl(text: string): boolean {
   return /^https?:\/\/\S+$/i.test(text) && URL.canParse(text);

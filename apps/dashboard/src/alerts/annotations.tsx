@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { Labels } from '../chart/prometheus-api.ts';
 import { shownName } from '../shell/shown-name.ts';
-import { isWebUrl, RUNBOOK_NAMES, splitLinks } from './annotation-links.ts';
+import { CHART_URL, isWebUrl, RUNBOOK_NAMES, splitHostChartUrl, splitLinks } from './annotation-links.ts';
 
 interface AnnotationsProps {
   readonly annotations: Labels;
@@ -23,19 +23,31 @@ export function RunbookLink({ annotations }: AnnotationsProps): JSX.Element | nu
   );
 }
 
-/** The annotations other than the summary and the runbook's link. */
+/** The annotations other than the summary and the links. */
 export function OtherAnnotations({ annotations }: AnnotationsProps): JSX.Element {
-  const { summary: _summary, description, ...others } = annotations;
+  const {
+    summary: _summary,
+    description,
+    data_missing: dataMissing,
+    top_consumer: consumer,
+    ...others
+  } = annotations;
   const runbook = findRunbook(annotations);
   return (
     <>
+      {dataMissing && <p class="note note-warn query-note">{dataMissing}</p>}
+      {consumer && (
+        <p class="annotation">
+          <span class="muted">Top consumer:</span> <bdi>{consumer}</bdi>
+        </p>
+      )}
       {description && (
         <p class="annotation muted">
           <LinkedText text={description} />
         </p>
       )}
       {Object.entries(others)
-        .filter(([name]) => name !== runbook)
+        .filter(([name, text]) => name !== runbook && !(name === CHART_URL && splitHostChartUrl(text)))
         .map(([name, text]) => (
           <p key={name} class="annotation">
             <span class="muted">{shownName(name)}:</span> <LinkedText text={text} />

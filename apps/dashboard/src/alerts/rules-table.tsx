@@ -5,6 +5,7 @@ import { usePolled } from '../chart/use-polled.ts';
 import { formatAge, formatValue } from '../format/units.ts';
 import { EXPLORE, formatRoute, navigate } from '../route.ts';
 import { listDisabledRules } from '../rules/alert-rules-api.ts';
+import { describeMeasureRule } from '../rules/describe-rule.ts';
 import { withCarriedTime } from '../shell/carried-time.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
@@ -110,6 +111,7 @@ function TableRow({ row }: { readonly row: RuleRow }): JSX.Element {
   });
   const { evaluationTime = 0 } = rule;
   const forSeconds = rule.type === 'recording' ? 0 : rule.duration;
+  const description = useMemo(() => describeMeasureRule(rule.query), [rule.query]);
   const to = { ...withCarriedTime(EXPLORE), queries: [rule.query] };
   return (
     <tr>
@@ -141,7 +143,7 @@ function TableRow({ row }: { readonly row: RuleRow }): JSX.Element {
       <td class="expression">
         {rule.query.trim() !== '' && (
           <a href={formatRoute(to)} onClick={(event) => followLink(event, () => navigate(to))}>
-            <code>{rule.query}</code>
+            {description ?? <code>{rule.query}</code>}
           </a>
         )}
         {rule.lastError && <p class="rule-error">{rule.lastError}</p>}

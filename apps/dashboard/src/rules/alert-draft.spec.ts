@@ -23,9 +23,15 @@ test.each([
   expect(conditionOf(draft)).toEqual({ expression, forMs: 5_400_000 });
 });
 
-test.each([{ threshold: '' }, { duration: '' }, { duration: '5' }, { duration: '1m1h' }])(
-  'a draft with %j has no condition',
-  (fields) => {
-    expect(conditionOf({ ...DRAFT, ...fields })).toBeUndefined();
-  },
-);
+test.each([
+  { threshold: '' },
+  { threshold: '600 apples' },
+  { threshold: '2s', query: 'free_bytes' },
+  { threshold: '90%', query: '100 * a / b' },
+  { threshold: '2s', query: 'latency_ms' },
+  { duration: '' },
+  { duration: '5' },
+  { duration: '1m1h' },
+])('a draft with %j has no condition', (fields) => {
+  expect(conditionOf({ ...DRAFT, ...fields })).toBeUndefined();
+});

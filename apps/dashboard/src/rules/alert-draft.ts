@@ -1,5 +1,7 @@
 /** The fields of a rule's form, and the condition that they state. */
 import { parser } from '@prometheus-io/lezer-promql';
+import { measureQuery, type MeasureChoice } from './measure-rule.ts';
+import { readThreshold, type ThresholdFields } from './threshold.ts';
 
 export interface Pair {
   readonly name: string;
@@ -7,12 +9,10 @@ export interface Pair {
 }
 
 /** The fields as the user entered them. */
-export interface AlertDraft {
+export interface AlertDraft extends ThresholdFields {
   readonly name: string;
-  readonly query: string;
   /** Empty if every series of the query raises an alert. */
   readonly operator: string;
-  readonly threshold: string;
   /** The rule's `for`. */
   readonly duration: string;
   readonly severity: string;
@@ -31,8 +31,15 @@ export interface AlertCondition {
 
 export type Comparison = Pick<AlertDraft, 'query' | 'operator' | 'threshold'>;
 
-export const DURATION_PATTERN = String.raw`0|(?=\d)(\d+w)?(\d+d)?(\d+h)?(\d+m)?(\d+s)?(\d+ms)?`;
-const DURATION = new RegExp(`^(?:${DURATION_PATTERN})$`);
+export const RELATIONS: ReadonlyMap<string, string> = new Map([
+  ['>', 'above'],
+  ['>=', 'at or above'],
+  ['<', 'below'],
+  ['<=', 'at or below'],
+  ['==', 'equal to'],
+  ['!=', 'not equal to'],
+]);
+const DURATION = /^(?:0|(?=\d)(\d+w)?(\d+d)?(\d+h)?(\d+m(?:in)?)?(\d+s)?(\d+ms)?)$/;
 /** The units of the pattern's groups. */
 const UNITS_MS = Object.entries({ w: 604_800_000, d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 });
 const COMPARISONS = ['Eql', 'Neq', 'Gte', 'Gtr', 'Lte', 'Lss'];
@@ -40,6 +47,10 @@ const COMPARISONS = ['Eql', 'Neq', 'Gte', 'Gtr', 'Lte', 'Lss'];
 const LOOSE_OPERATORS = [...COMPARISONS, 'And', 'Unless', 'Or'];
 /** An operator and a decimal number. PromQL reads a number with a leading zero as octal. */
 const THRESHOLD = /^\s*([<>]=?|[!=]=)\s*(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?)\s*$/i;
+
+export function withChoice(choice: MeasureChoice): Pick<AlertDraft, 'choice' | 'query'> {
+  return { choice, query: measureQuery(choice) };
+}
 
 /** A query that already filters its series needs no threshold. */
 export function defaultOperator(query: string): string {
@@ -58,18 +69,14 @@ export function splitThreshold(expression: string): Comparison {
 }
 
 /** Returns undefined while the query, the threshold or the duration is incomplete. */
-export function conditionOf({
-  query,
-  operator,
-  threshold,
-  duration,
-}: AlertDraft): AlertCondition | undefined {
-  const forMs = parseDurationMs(duration);
-  if (forMs === undefined || query.trim() === '') return undefined;
-  if (operator === '') return { expression: query.trim(), forMs };
-  if (threshold === '') return undefined;
-  // PromQL would read a number with a leading zero as octal.
-  return { expression: `${asOperand(query.trim())} ${operator} ${Number(threshold)}`, forMs };
+export function conditionOf(draft: AlertDraft): AlertCondition | undefined {
+  const query = draft.query.trim();
+  const forMs = parseDurationMs(draft.duration);
+  if (forMs === undefined || query === '') return undefined;
+  if (draft.operator === '') return { expression: query, forMs };
+  const { value } = readThreshold(draft);
+  if (value === undefined) return undefined;
+  return { expression: `${asOperand(query)} ${draft.operator} ${value}`, forMs };
 }
 
 export function formatDuration(durationMs: number): string {
@@ -88,8 +95,8 @@ function asOperand(query: string): string {
   return LOOSE_OPERATORS.some((name) => root?.getChild(name)) ? `(${query})` : query;
 }
 
-function parseDurationMs(text: string): number | undefined {
-  const parts = DURATION.exec(text)?.slice(1);
+export function parseDurationMs(text: string): number | undefined {
+  const parts = DURATION.exec(text.trim().replaceAll(/(?<=\d) (?=[a-z])|(?<=[a-z]) (?=\d)/g, ''))?.slice(1);
   if (parts === undefined) return undefined;
   return UNITS_MS.reduce((sum, [, unitMs], i) => sum + Number.parseInt(parts[i] ?? '0') * unitMs, 0);
 }

@@ -1,10 +1,16 @@
 /** The fields that the forms of a new and of a stored rule share. */
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { ChoiceField } from '../chart/choice-field.tsx';
 import { ListField, TextField } from '../dashboards/editing/form.tsx';
 import { QueryField } from '../explore/query-field.tsx';
-import { DURATION_PATTERN, type AlertDraft, type Pair } from './alert-draft.ts';
+import { CheckedField } from '../format/checked-field.tsx';
+import { inferUnit } from '../format/query-unit.ts';
+import { exampleOf } from '../format/typed-value.ts';
+import { parseDurationMs, type AlertDraft, type Pair } from './alert-draft.ts';
+import { valueTemplate } from './automatic-summary.ts';
 import { CurrentValue } from './current-value.tsx';
+import { readThreshold } from './threshold.ts';
 import './alert-form.css';
 
 const OPERATORS = [
@@ -16,7 +22,8 @@ const OPERATORS = [
   ['!=', 'Not equal to'],
   ['', 'Any result'],
 ] as const;
-const SUMMARY_EXAMPLE = '{{ $labels.instance }} is at {{ $value }}';
+/** A longer stored query starts folded. */
+const OPEN_QUERY_LENGTH_MAX = 240;
 const SEVERITIES = [
   ['info', 'Info'],
   ['warning', 'Warning'],
@@ -29,56 +36,64 @@ export interface AlertFieldsProps {
 }
 
 export function RuleQueryField({ draft, onEdit }: AlertFieldsProps): JSX.Element {
+  const [isFolded, setFolded] = useState(draft.query.length > OPEN_QUERY_LENGTH_MAX);
+  // The unit of the previous query applies only while the new query has none.
+  const change = (query: string): void => onEdit({ query, ...(inferUnit(query) && { unit: undefined }) });
   return (
     <div class="field">
       <span aria-hidden="true">Query</span>
-      <QueryField
-        label="Query"
-        hint="PromQL, such as load1"
-        text={draft.query}
-        onChange={(query) => onEdit({ query })}
-        onRun={() => undefined}
-      />
+      {isFolded ? (
+        <div class="folded-query">
+          <code>{draft.query}</code>
+          <button type="button" class="button" onClick={() => setFolded(false)}>
+            Edit query
+          </button>
+        </div>
+      ) : (
+        <QueryField
+          label="Query"
+          hint="PromQL, such as load1"
+          text={draft.query}
+          onChange={change}
+          onRun={() => undefined}
+        />
+      )}
     </div>
   );
 }
 
-/** @param isAutomatic whether an empty summary is replaced by the value and the threshold. */
-export function AlertFields({
-  draft,
-  onEdit,
-  isAutomatic = true,
-}: AlertFieldsProps & { readonly isAutomatic?: boolean }): JSX.Element {
-  const bind = (
-    field: 'threshold' | 'duration' | 'summary',
-  ): { value: string; onInput: (event: Event) => void } => ({
-    value: draft[field],
-    onInput: (event) => onEdit({ [field]: (event.currentTarget as HTMLInputElement).value }),
-  });
+export function ConditionFields({ draft, onEdit }: AlertFieldsProps): JSX.Element {
+  const { operator, duration, choice } = draft;
+  const threshold = readThreshold(draft);
+  const isDuration = duration === '' || parseDurationMs(duration) !== undefined;
   return (
     <>
       <div class="alert-condition">
         <ChoiceField
           title="Condition"
-          value={draft.operator}
-          choices={OPERATORS}
-          onChoose={(operator) => onEdit({ operator })}
+          value={operator}
+          choices={OPERATORS.filter(([sign]) => sign !== '' || choice === undefined)}
+          onChoose={(next) => onEdit({ operator: next })}
         />
-        {draft.operator !== '' && (
-          <label class="field">
-            <span>Threshold</span>
-            <input type="number" step="any" required {...bind('threshold')} />
-          </label>
-        )}
-        <label class="field">
-          <span>For</span>
-          <input
+        {operator !== '' && (
+          <CheckedField
+            title="Threshold"
             required
-            pattern={DURATION_PATTERN}
-            title="How long the condition must hold, such as 0s, 5m or 1h30m"
-            {...bind('duration')}
+            placeholder={`e.g. ${threshold.unit ? exampleOf(threshold.unit) : '5, 90%, 2GiB'}`}
+            text={draft.threshold}
+            refusal={threshold.refusal}
+            onChange={(text) => onEdit({ threshold: text })}
           />
-        </label>
+        )}
+        <CheckedField
+          title="For"
+          required
+          text={duration}
+          refusal={
+            isDuration ? undefined : `"${duration}" is not a duration. Enter one such as 0s, 5m or 1h30m.`
+          }
+          onChange={(text) => onEdit({ duration: text })}
+        />
         <ChoiceField
           title="Severity"
           value={draft.severity}
@@ -86,15 +101,25 @@ export function AlertFields({
           onChoose={(severity) => onEdit({ severity })}
         />
       </div>
-      {draft.operator !== '' && <CurrentValue query={draft.query} />}
-      <label class="field">
-        <span>Summary</span>
-        <input
-          placeholder={isAutomatic ? `Automatic, or a text such as ${SUMMARY_EXAMPLE}` : SUMMARY_EXAMPLE}
-          {...bind('summary')}
-        />
-      </label>
+      {operator !== '' && <CurrentValue draft={draft} threshold={threshold} />}
     </>
+  );
+}
+
+/** @param isAutomatic whether an empty summary is replaced by the host, the value and the threshold. */
+export function SummaryField({
+  draft,
+  onEdit,
+  isAutomatic = true,
+}: AlertFieldsProps & { readonly isAutomatic?: boolean }): JSX.Element {
+  const example = `{{ $labels.instance }} is at ${valueTemplate(readThreshold(draft))}`;
+  return (
+    <TextField
+      title="Summary"
+      placeholder={isAutomatic ? `Automatic, or a text such as ${example}` : example}
+      value={draft.summary}
+      onChange={(summary) => onEdit({ summary })}
+    />
   );
 }
 

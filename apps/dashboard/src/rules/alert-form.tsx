@@ -7,19 +7,30 @@ import { queryName } from '../explore/run-queries.ts';
 import { Problem } from '../live/rest.ts';
 import { viewer } from '../live/viewer.ts';
 import { ALERTS, type ExploreRoute, type TimeSpan } from '../route.ts';
+import { shownName } from '../shell/shown-name.ts';
 import { ViewLink } from '../shell/view-link.tsx';
-import { conditionOf, defaultOperator, type AlertDraft } from './alert-draft.ts';
-import { AlertFields, LabelFields, RuleQueryField } from './alert-fields.tsx';
+import { conditionOf, defaultOperator, withChoice, type AlertDraft } from './alert-draft.ts';
+import {
+  ConditionFields,
+  LabelFields,
+  RuleQueryField,
+  SummaryField,
+  type AlertFieldsProps,
+} from './alert-fields.tsx';
 import { AlertPreview, IncompleteNote, usePreview } from './alert-preview.tsx';
-import { createRule } from './alert-rules-api.ts';
+import { CONFLICT, createRule } from './alert-rules-api.ts';
+import { MeasureFields } from './measure-fields.tsx';
+import { ALERT_MEASURES } from './measure-rule.ts';
 import { newDocument, ruleFileOf } from './rule-document.ts';
+import { ThresholdChart } from './threshold-chart.tsx';
+import { readThreshold } from './threshold.ts';
 
-const CONFLICT = 409;
-/** The name is the key of the rule's document. */
-const NAME_PATTERN = String.raw`[\w.\-]{1,128}`;
+/** The limit of a rule's `name`. Outer spaces are removed. */
+const NAME_PATTERN = String.raw`(?=.*\S)\P{Cc}{1,256}`;
+const FIRST_CHOICE = withChoice({ measure: ALERT_MEASURES[0], hosts: { kind: 'all' } });
 
 export interface AlertFormProps {
-  /** The queries to choose from. Without any, the form has a field for the query. */
+  /** The queries to choose from. Without any, the user chooses a measure or types a query. */
   readonly queries: readonly string[];
   readonly unit?: ExploreRoute['unit'];
   /** The range of the preview. The form keeps the first value. */
@@ -30,7 +41,8 @@ export interface AlertFormProps {
 
 export function AlertForm({ queries, unit, span: firstSpan, close }: AlertFormProps): JSX.Element {
   const [span] = useState(firstSpan);
-  const [draft, setDraft] = useState(() => newDraft(queries[0] ?? ''));
+  const [draft, setDraft] = useState(() => newDraft(queries[0], unit));
+  const name = draft.name.trim();
   const [phase, setPhase] = useState<'editing' | 'saving' | 'saved'>('editing');
   const [error, setError] = useState<string>();
   const condition = conditionOf(draft);
@@ -42,18 +54,18 @@ export function AlertForm({ queries, unit, span: firstSpan, close }: AlertFormPr
     if (condition === undefined || !mayCreate) return;
     setPhase('saving');
     try {
-      await createRule(draft.name, newDocument(draft, condition));
+      await createRule(name, newDocument(draft, condition));
       setPhase('saved');
     } catch (failure) {
-      setError(describeFailure(failure, draft.name));
+      setError(describeFailure(failure, name));
       setPhase('editing');
     }
   };
   const onEdit = (fields: Partial<AlertDraft>): void => setDraft((last) => ({ ...last, ...fields }));
   // A typed query may have its own comparison.
-  const onEditQuery = ({ query = '' }: Partial<AlertDraft>): void =>
-    onEdit({ query, ...(draft.threshold === '' && { operator: defaultOperator(query) }) });
-  if (phase === 'saved') return <Saved name={draft.name} close={close} />;
+  const onEditQuery = (fields: Partial<AlertDraft>): void =>
+    onEdit({ ...fields, ...(draft.threshold === '' && { operator: defaultOperator(fields.query ?? '') }) });
+  if (phase === 'saved') return <Saved name={name} close={close} />;
   return (
     <form class="dialog-fields alert-form" onSubmit={(event) => void save(event)}>
       <label class="field">
@@ -63,13 +75,15 @@ export function AlertForm({ queries, unit, span: firstSpan, close }: AlertFormPr
           required
           autofocus
           pattern={NAME_PATTERN}
-          title="Up to 128 letters, digits, dots, dashes and underscores"
+          title="Up to 256 characters, in any language"
           placeholder="HighLoad"
           value={draft.name}
           onInput={({ currentTarget }) => onEdit({ name: currentTarget.value })}
         />
       </label>
-      {queries.length === 0 && <RuleQueryField draft={draft} onEdit={onEditQuery} />}
+      {queries.length === 0 && <SubjectSwitch draft={draft} onEdit={onEdit} />}
+      {draft.choice && <MeasureFields draft={draft} choice={draft.choice} onEdit={onEdit} />}
+      {queries.length === 0 && !draft.choice && <RuleQueryField draft={draft} onEdit={onEditQuery} />}
       {queries.length > 1 && (
         <ChoiceField
           title="Query"
@@ -78,11 +92,20 @@ export function AlertForm({ queries, unit, span: firstSpan, close }: AlertFormPr
           onChoose={(query) => onEdit({ query, operator: defaultOperator(query) })}
         />
       )}
-      <AlertFields draft={draft} onEdit={onEdit} />
+      {queries.length > 0 && (
+        <pre class="rule-expression" tabIndex={0}>
+          {condition?.expression ?? draft.query}
+        </pre>
+      )}
+      <ConditionFields draft={draft} onEdit={onEdit} />
+      <ThresholdChart draft={draft} span={span} />
+      {condition ? (
+        <AlertPreview polled={preview} span={span} unit={readThreshold(draft).unit} />
+      ) : (
+        <IncompleteNote />
+      )}
+      <SummaryField draft={draft} onEdit={onEdit} />
       <LabelFields draft={draft} onEdit={onEdit} />
-      {draft.query !== '' && <pre>{condition?.expression ?? draft.query}</pre>}
-      {unit === 'percent' && <p class="muted">The values are ratios: the threshold 0.9 is 90 %.</p>}
-      {condition ? <AlertPreview polled={preview} span={span} /> : <IncompleteNote />}
       {!mayCreate && (
         <p class="note note-info query-note">
           Saving needs the right <code>configure:alert-rules</code>. An operator can add its YAML with{' '}
@@ -90,33 +113,61 @@ export function AlertForm({ queries, unit, span: firstSpan, close }: AlertFormPr
         </p>
       )}
       {condition && (
-        <RuleFile
-          name={draft.name}
-          text={ruleFileOf(draft.name, newDocument(draft, condition))}
-          isOpen={!mayCreate}
-        />
-      )}
-      {error !== undefined && (
-        <p class="note note-error query-note" role="alert">
-          <b>Saving failed.</b> {error}
-        </p>
+        <RuleFile name={name} text={ruleFileOf(name, newDocument(draft, condition))} isOpen={!mayCreate} />
       )}
       {mayCreate && (
-        <button
-          type="submit"
-          class="button primary"
-          disabled={phase === 'saving' || draft.query.trim() === ''}
-        >
-          Save rule
-        </button>
+        <div class="form-buttons form-footer">
+          {error !== undefined && (
+            <p class="note note-error query-note" role="alert">
+              <b>Saving failed.</b> {error}
+            </p>
+          )}
+          <button
+            type="submit"
+            class="button primary"
+            disabled={phase === 'saving' || (draft.query.trim() === '' && !draft.choice)}
+          >
+            Save rule
+          </button>
+        </div>
       )}
     </form>
   );
 }
 
-function newDraft(query: string): AlertDraft {
-  const operator = defaultOperator(query);
-  return { name: '', query, operator, threshold: '', duration: '5m', severity: 'warning', summary: '' };
+function newDraft(query: string | undefined, unit: AlertFormProps['unit']): AlertDraft {
+  const empty = { name: '', operator: '>', threshold: '', duration: '5m', severity: 'warning', summary: '' };
+  if (query === undefined) return { ...empty, ...FIRST_CHOICE };
+  return { ...empty, query, operator: defaultOperator(query), unit: unit === 'number' ? undefined : unit };
+}
+
+/** Switches between a measure and a typed query. The other side keeps its fields. */
+function SubjectSwitch({ draft, onEdit }: AlertFieldsProps): JSX.Element {
+  const [other, setOther] = useState<Partial<AlertDraft>>({
+    choice: undefined,
+    query: '',
+    operator: '>',
+    threshold: '',
+  });
+  const { choice, query, operator, threshold } = draft;
+  const side = (title: string, isShown: boolean): JSX.Element => {
+    const show = (): void => {
+      if (isShown) return;
+      onEdit(other);
+      setOther({ choice, query, operator, threshold });
+    };
+    return (
+      <button type="button" aria-pressed={isShown} onClick={show}>
+        {title}
+      </button>
+    );
+  };
+  return (
+    <div class="segments" role="group" aria-label="Kind of rule">
+      {side('Host measure', choice !== undefined)}
+      {side('PromQL', choice === undefined)}
+    </div>
+  );
 }
 
 function describeFailure(failure: unknown, name: string): string {
@@ -130,7 +181,7 @@ function Saved({ name, close }: { readonly name: string } & Pick<AlertFormProps,
   return (
     <>
       <p ref={focus} class="dialog-text alert-saved" role="status" tabIndex={-1}>
-        The rule <b>{name}</b> is saved.{' '}
+        The rule <b>{shownName(name)}</b> is saved.{' '}
         <ViewLink to={{ ...ALERTS, find: name }} onFollow={close}>
           Show it in Alerts
         </ViewLink>

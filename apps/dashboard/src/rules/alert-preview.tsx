@@ -3,7 +3,7 @@ import { seriesNames } from '../chart/promql-text.ts';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { usePolled, type Polled } from '../chart/use-polled.ts';
 import { formatInstant, formatTimeAmong } from '../format/instant.ts';
-import { formatTick } from '../format/units.ts';
+import { formatTick, type Unit } from '../format/units.ts';
 import type { TimeSpan } from '../route.ts';
 import { previewAlert, type Preview, type PreviewedRule } from './alert-rules-api.ts';
 
@@ -25,9 +25,10 @@ export function usePreview(
 export interface AlertPreviewProps {
   readonly polled: Polled<Preview | undefined>;
   readonly span: TimeSpan;
+  readonly unit: Unit | undefined;
 }
 
-export function AlertPreview({ polled, span }: AlertPreviewProps): JSX.Element {
+export function AlertPreview({ polled, span, unit }: AlertPreviewProps): JSX.Element {
   const { value: preview, loading } = polled;
   if (loading) return <p class="muted">Loading the preview …</p>;
   const times = preview?.total === 1 ? 'once' : `${preview?.total} times`;
@@ -41,16 +42,22 @@ export function AlertPreview({ polled, span }: AlertPreviewProps): JSX.Element {
         </p>
       )}
       <QueryNotes polled={polled} warnings={preview?.warnings ?? []} />
-      {preview && preview.total > 0 && <Firings firings={preview.firings.toReversed()} span={span} />}
+      {preview && preview.total > 0 && (
+        <Firings firings={preview.firings.toReversed()} span={span} unit={unit} />
+      )}
     </>
   );
 }
 
 export function IncompleteNote(): JSX.Element {
-  return <p class="muted">The preview needs a query, a threshold, and a duration such as 5m.</p>;
+  return <p class="muted">The preview of past alerts needs a complete condition.</p>;
 }
 
-function Firings({ firings, span }: Pick<Preview, 'firings'> & { readonly span: TimeSpan }): JSX.Element {
+function Firings({
+  firings,
+  span,
+  unit = 'number',
+}: Pick<Preview, 'firings'> & Omit<AlertPreviewProps, 'polled'>): JSX.Element {
   const timeOf = (ms: number): string => formatTimeAmong(ms / 1_000, span.start, span.end);
   return (
     <div class="chart-table" tabIndex={0} role="region" aria-label="Firings">
@@ -68,7 +75,7 @@ function Firings({ firings, span }: Pick<Preview, 'firings'> & { readonly span: 
             <tr key={i}>
               <td>{timeOf(firedAtMs)}</td>
               <td>{resolvedAtMs === undefined ? 'still firing' : timeOf(resolvedAtMs)}</td>
-              <td title={value}>{formatTick(Number(value), 'number')}</td>
+              <td title={value}>{formatTick(Number(value), unit)}</td>
               <td>{seriesNames([labels])}</td>
             </tr>
           ))}

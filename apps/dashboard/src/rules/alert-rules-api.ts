@@ -1,7 +1,8 @@
 /** The client for previews and for the documents of rules. Every function throws a `Problem`. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
+import { freeRuleKey, isSameName } from '@ringwatch/kernel/internal/text';
 import { recordRuleChange } from '../alerts/alert-state.ts';
-import { getJson, request } from '../live/rest.ts';
+import { getJson, Problem, request } from '../live/rest.ts';
 import { untilPresent } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import type { AlertCondition } from './alert-draft.ts';
@@ -14,6 +15,8 @@ export type SavedRule = Omit<GatewayResponses['getAlertRule'], 'value'> & { read
 
 const PATH = '/api/v1/alert-rules';
 const TIMEOUT_MS = 15_000;
+const KEY = /^[A-Za-z0-9][\w.-]{0,127}$/;
+export const CONFLICT = 409;
 
 export function previewAlert(rule: PreviewedRule, span: TimeSpan, signal: AbortSignal): Promise<Preview> {
   return send('POST', '/api/v1/alerts/preview', { ...rule, ...untilPresent(span) }, signal);
@@ -28,10 +31,21 @@ export function getRule(key: string, signal = AbortSignal.timeout(TIMEOUT_MS)): 
   return getJson(pathOf(key), signal);
 }
 
-/** The status is 409 if a rule has this key. */
-export async function createRule(key: string, value: RuleDocument): Promise<void> {
-  await send('POST', PATH, { key, value });
+/** The status is 409 if a rule has this name. */
+export async function createRule(name: string, value: RuleDocument): Promise<void> {
+  const body = KEY.test(name)
+    ? { key: name, value }
+    : { key: await findKey(name), value: { ...value, name } };
+  await send('POST', PATH, body);
   recordRuleChange();
+}
+
+async function findKey(name: string): Promise<string> {
+  const { rules } = await getJson<GatewayResponses['listAlertRules']>(PATH, AbortSignal.timeout(TIMEOUT_MS));
+  if (rules.some((rule) => isSameName(rule.name, name)))
+    throw new Problem(CONFLICT, 'Conflict', `a rule named ${name} already exists`, undefined);
+  const keys = new Set(rules.map(({ key }) => key));
+  return freeRuleKey(name, (key) => keys.has(key));
 }
 
 /** Returns the new version. The status is 409 unless the rule still has `version`. */

@@ -51,12 +51,28 @@ test('an edit changes only its own fields', () => {
   });
 });
 
-test('an empty summary states the value and the threshold, and follows the threshold', () => {
+test('an empty summary states the host, the value and the threshold, and follows the threshold', () => {
+  const subject =
+    'The value{{ with or $labels.host_name $labels.instance $labels.host }} on {{ . }}{{ end }}';
   const draft = { ...draftOf('A', { expression: 'load1 > 8', severity: 'info' }), duration: '5m' };
   const created = newDocument(draft, conditionOf(draft)!);
-  expect(created.summary).toBe('The value is {{ $value | printf "%.4g" }}, above the threshold of 8');
+  expect(created.summary).toBe(`${subject} is {{ $value | printf "%.4g" }}, above the threshold of 8`);
   expect(edit(created, { operator: '<', threshold: '2e6' }).summary).toBe(
-    'The value is {{ $value | printf "%.0f" }}, below the threshold of 2000000',
+    `${subject} is {{ $value | printf "%.0f" }}, below the threshold of 2000000`,
   );
   expect(edit({ ...created, summary: 'Busy' }, { threshold: '9' }).summary).toBe('Busy');
+});
+
+test('a typed unit is stored in the summary, and the form shows it again', () => {
+  const stored = edit({ expression: 'rss > 1', severity: 'info', summary: '' }, { threshold: '600MiB' });
+  expect(stored.expression).toBe('rss > 629145600');
+  expect(stored.summary).toContain('{{ $value | humanize1024 }}B, above the threshold of 600MiB');
+  expect(draftOf('A', stored)).toMatchObject({ threshold: '600MiB', summary: '' });
+});
+
+test('an automatic summary of release 0.4.0 stays until the threshold changes', () => {
+  const summary = 'The value is {{ $value | printf "%.4g" }}, above the threshold of 600';
+  const stored = { expression: 'rss_bytes > 600', severity: 'info', summary };
+  expect(edit(stored, {})).toEqual(stored);
+  expect(edit(stored, { threshold: '600MiB' }).summary).toContain('threshold of 600MiB');
 });

@@ -1,12 +1,17 @@
 /** Converts between the form of a rule and its document. An edit changes only the fields that it concerns. */
+import { CHART_URL, hostChartTemplate } from '../alerts/annotation-links.ts';
+import { unitOfTemplates } from '../format/query-unit.ts';
 import {
   formatDuration,
   splitThreshold,
+  withChoice,
   type AlertCondition,
   type AlertDraft,
-  type Comparison,
   type Pair,
 } from './alert-draft.ts';
+import { automaticSummary, unitlessSummary } from './automatic-summary.ts';
+import { findMeasureChoice } from './measure-rule.ts';
+import { readThreshold, writeThreshold } from './threshold.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -27,24 +32,6 @@ export interface RuleDocument {
 }
 
 const SEVERITIES = new Set(['info', 'warning', 'critical']);
-const RELATIONS = new Map([
-  ['>', 'above'],
-  ['>=', 'at or above'],
-  ['<', 'below'],
-  ['<=', 'at or below'],
-  ['==', 'equal to'],
-  ['!=', 'not equal to'],
-]);
-/** Four significant digits would print a larger number with an exponent. */
-const WHOLE_NUMBERS_FROM = 1_000;
-
-/** The summary of a rule whose author wrote none. A notification would otherwise have no value. */
-export function automaticSummary({ operator, threshold }: Comparison): string {
-  const limit = Number(threshold);
-  const format = Math.abs(limit) >= WHOLE_NUMBERS_FROM ? '%.0f' : '%.4g';
-  const value = `The value is {{ $value | printf "${format}" }}`;
-  return operator === '' ? value : `${value}, ${RELATIONS.get(operator)} the threshold of ${limit}`;
-}
 
 export function hasSummary({ annotations, summary }: RuleDocument): boolean {
   return (annotations?.['summary'] ?? summary) !== undefined;
@@ -58,16 +45,34 @@ export function draftOf(key: string, document: RuleDocument): AlertDraft {
     : splitThreshold(expression);
   const { severity = document.severity, ...alertLabels } = document.labels ?? {};
   const { summary = document.summary ?? '', ...annotations } = document.annotations ?? {};
-  return {
-    ...comparison,
+  const choice = comparison.operator === '' ? undefined : findMeasureChoice(comparison.query);
+  const subject = {
+    ...(choice ? withChoice(choice) : { query: comparison.query }),
+    unit: unitOfTemplates([summary, ...Object.values(annotations)]),
+  };
+  const link = choice && hostChartTemplate(choice.measure.chart);
+  const draft = {
+    ...subject,
+    operator: comparison.operator,
+    threshold: writeThreshold(comparison.threshold, subject),
     name: record ?? document.name ?? key,
     duration: formatDuration(document.forMs ?? 0),
     severity,
-    // The automatic summary follows a new threshold.
-    summary: summary === automaticSummary(comparison) ? '' : summary,
+    summary,
     labels: toPairs(isRecording ? (document.labels ?? {}) : alertLabels),
-    annotations: toPairs(annotations),
+    // The link follows a new measure.
+    annotations: toPairs(annotations).filter(({ name, value }) => name !== CHART_URL || value !== link),
   };
+  // The automatic summary follows a new threshold.
+  const isAutomatic = summary === automaticSummary(draft) || summary === unitlessSummary(comparison);
+  return isAutomatic ? { ...draft, summary: '' } : draft;
+}
+
+/** Turns the choice of a measure into its query. The threshold, the unit and the link to the chart stay. */
+export function asTypedQuery(draft: AlertDraft): AlertDraft {
+  const { unit, value } = readThreshold(draft);
+  const typed = { ...draft, choice: undefined, unit, annotations: toPairs(annotationsOf(draft) ?? {}) };
+  return { ...typed, threshold: writeThreshold(String(value ?? ''), typed) };
 }
 
 export function newDocument(draft: AlertDraft, condition: AlertCondition): RuleDocument {
@@ -75,7 +80,7 @@ export function newDocument(draft: AlertDraft, condition: AlertCondition): RuleD
     ...condition,
     ...labelFields(draft, 'warning'),
     summary: draft.summary || automaticSummary(draft),
-    annotations: toTexts(draft.annotations),
+    annotations: annotationsOf(draft),
   };
 }
 
@@ -87,17 +92,19 @@ export function editedDocument(
   const before = draftOf(draft.name, stored);
   const differs = (...fields: (keyof AlertDraft)[]): boolean =>
     fields.some((field) => JSON.stringify(draft[field]) !== JSON.stringify(before[field]));
-  const edited = { ...stored, ...(differs('query', 'operator', 'threshold') && { expression }) };
+  const hasNewCondition = differs('query', 'operator', 'threshold');
+  const edited = { ...stored, ...(hasNewCondition && { expression }) };
   if (stored.record !== undefined) return { ...edited, labels: toTexts(draft.labels) };
   // A rule without a summary keeps none, because its description may take that place.
   const hadSummary = hasSummary(stored);
   const summary = draft.summary || (hadSummary ? automaticSummary(draft) : undefined);
-  const hasNewTexts = differs('summary', 'annotations') || (hadSummary && draft.summary === '');
+  const followsCondition = (hadSummary && draft.summary === '') || draft.choice !== undefined;
+  const hasNewTexts = differs('summary', 'annotations') || (hasNewCondition && followsCondition);
   return {
     ...edited,
     ...(differs('duration') && { forMs }),
     ...(differs('severity', 'labels') && labelFields(draft, stored.severity)),
-    ...(hasNewTexts && { summary, annotations: toTexts(draft.annotations) }),
+    ...(hasNewTexts && { summary, annotations: annotationsOf(draft) }),
   };
 }
 
@@ -129,6 +136,11 @@ function labelFields(
 ): Pick<RuleDocument, 'severity' | 'labels'> {
   if (SEVERITIES.has(severity)) return { severity, labels: toTexts(labels) };
   return { severity: fallback, labels: toTexts([...labels, { name: 'severity', value: severity }]) };
+}
+
+function annotationsOf({ choice, annotations = [] }: AlertDraft): Texts | undefined {
+  if (choice === undefined) return toTexts(annotations);
+  return toTexts([{ name: CHART_URL, value: hostChartTemplate(choice.measure.chart) }, ...annotations]);
 }
 
 function toPairs(texts: Texts): Pair[] {

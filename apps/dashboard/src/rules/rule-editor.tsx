@@ -9,12 +9,15 @@ import { ErrorNote, useAction } from '../dashboards/use-action.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { WrappedName } from '../shell/wrapped-name.tsx';
 import { conditionOf, type AlertDraft } from './alert-draft.ts';
-import { AlertFields, LabelFields, RuleQueryField } from './alert-fields.tsx';
+import { ConditionFields, LabelFields, RuleQueryField, SummaryField } from './alert-fields.tsx';
 import { AlertPreview, IncompleteNote, usePreview } from './alert-preview.tsx';
 import { deleteRule, getRule, saveRule, type PreviewedRule, type SavedRule } from './alert-rules-api.ts';
+import { MeasureFields } from './measure-fields.tsx';
 import { RuleConflict } from './rule-conflict.tsx';
-import { draftOf, editedDocument, hasSummary, type RuleDocument } from './rule-document.ts';
+import { asTypedQuery, draftOf, editedDocument, hasSummary, type RuleDocument } from './rule-document.ts';
 import { RuleHistory } from './rule-history.tsx';
+import { ThresholdChart } from './threshold-chart.tsx';
+import { readThreshold } from './threshold.ts';
 
 const PREVIEW_RANGES = Object.entries({ 3_600: 'Last hour', 21_600: 'Last 6 hours', 86_400: 'Last day' });
 
@@ -85,14 +88,31 @@ function RuleForm({ loaded, close, reload, onDelete }: RuleFormProps): JSX.Eleme
   };
   return (
     <form class="dialog-fields alert-form" onSubmit={action.handler(() => save(version))}>
-      <h3 class="rule-name">
-        <WrappedName name={draft.name} /> {isRecording && <span class="badge">recording</span>}
-      </h3>
+      <div class="rule-head">
+        <h3 class="rule-name">
+          <WrappedName name={draft.name} /> {isRecording && <span class="badge">recording</span>}
+        </h3>
+        {draft.choice && (
+          <button type="button" class="quiet" onClick={() => setDraft(asTypedQuery(draft))}>
+            Edit as PromQL
+          </button>
+        )}
+      </div>
       <OwnerNote rule={saved} />
-      <RuleQueryField draft={draft} onEdit={onEdit} />
-      {!isRecording && <AlertFields draft={draft} onEdit={onEdit} isAutomatic={hasSummary(value)} />}
+      {draft.choice ? (
+        <MeasureFields draft={draft} choice={draft.choice} onEdit={onEdit} />
+      ) : (
+        <RuleQueryField draft={draft} onEdit={onEdit} />
+      )}
       {!isRecording && (
-        <RulePreview rule={condition && { ...condition, keepFiringForMs: value.keepFiringForMs }} />
+        <>
+          <ConditionFields draft={draft} onEdit={onEdit} />
+          <RulePreview
+            draft={draft}
+            rule={condition && { ...condition, keepFiringForMs: value.keepFiringForMs }}
+          />
+          <SummaryField draft={draft} onEdit={onEdit} isAutomatic={hasSummary(value)} />
+        </>
       )}
       <LabelFields draft={draft} onEdit={onEdit} hasAnnotations={!isRecording} />
       <RuleHistory rule={saved} onRestore={(earlier) => action.handler(() => restore(earlier))} />
@@ -151,7 +171,12 @@ function OwnerNote({ rule: { value, origin } }: { readonly rule: SavedRule }): J
   );
 }
 
-function RulePreview({ rule }: { readonly rule: PreviewedRule | undefined }): JSX.Element {
+interface RulePreviewProps {
+  readonly draft: AlertDraft;
+  readonly rule: PreviewedRule | undefined;
+}
+
+function RulePreview({ draft, rule }: RulePreviewProps): JSX.Element {
   const [span, setSpan] = useState(() => lastSeconds(Number(PREVIEW_RANGES[0]?.[0])));
   const preview = usePreview(rule, span);
   return (
@@ -164,7 +189,12 @@ function RulePreview({ rule }: { readonly rule: PreviewedRule | undefined }): JS
           onChoose={(seconds) => setSpan(lastSeconds(Number(seconds)))}
         />
       </div>
-      {rule ? <AlertPreview polled={preview} span={span} /> : <IncompleteNote />}
+      <ThresholdChart draft={draft} span={span} />
+      {rule ? (
+        <AlertPreview polled={preview} span={span} unit={readThreshold(draft).unit} />
+      ) : (
+        <IncompleteNote />
+      )}
     </>
   );
 }

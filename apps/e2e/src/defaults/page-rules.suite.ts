@@ -4,6 +4,8 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vi
 import { exchange, request } from '../json-request.ts';
 import type { Launched } from '../launcher.ts';
 import { accessibilityProblems } from '../page/accessibility.ts';
+import { legendOf } from '../page/chart-legend.ts';
+import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 30_000 };
@@ -24,6 +26,19 @@ const stored = async (key: string): Promise<unknown> => (await exchange(document
 const dialog = (): Locator => page.getByRole('dialog');
 const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
 const row = (name: string): Locator => page.locator('.rules-table tr', { hasText: name });
+
+async function choose(title: string, label: string): Promise<void> {
+  await dialog().getByRole('combobox', { name: title, exact: true }).selectOption({ label });
+}
+
+/** Stores a rule with a short interval, and opens its alerts once it fires. */
+async function showAlerts(key: string, name: string, value: object): Promise<void> {
+  onTestFinished(async () => void (await request(documentUrl(key), 'DELETE')));
+  await request(documentUrl(key), 'PUT', { ...value, intervalMs: 1_000 });
+  const alerts = (): Promise<string> => request(`${system.url}prometheus/api/v1/alerts`).then(JSON.stringify);
+  await expect.poll(alerts, WAIT).toContain(name);
+  await page.goto(`${system.url}alerts?find=${name}`);
+}
 
 async function openRule(key: string, value?: object): Promise<void> {
   onTestFinished(async () => void (await exchange(documentUrl(key), 'DELETE')));
@@ -61,6 +76,7 @@ test('a new rule states its value and threshold, and the page says that nobody i
   expect(await addReceiver.getAttribute('href')).toBe('/add?what=receiver');
   await press('New rule');
   await dialog().getByLabel('Name').fill('Answer');
+  await press('PromQL');
   await dialog().locator('.cm-content').fill('vector(42)');
   await dialog().getByLabel('For', { exact: true }).fill('0s');
   await dialog().getByText('The query is now at 42.').waitFor();
@@ -80,6 +96,81 @@ test('a new rule states its value and threshold, and the page says that nobody i
   expect(await stored('Answer')).toMatchObject({ summary: expect.stringContaining('threshold of 50') });
 });
 
+test('a threshold on a measure covers agents and node exporters, and reopens as a measure', async () => {
+  const name = '内存不足';
+  const metrics = { memory_total_bytes: 2 ** 32, memory_available_bytes: 500 * 2 ** 20 };
+  const timesMs = [Date.now() - 60_000];
+  await request(`${system.broker}/api/v1/reports`, 'POST', [
+    {
+      hostId: 'low-agent',
+      timestamp: Date.now() / 1_000 - 60,
+      intervalMs: 60_000,
+      labels: { tier: 'db' },
+      metrics,
+    },
+  ]);
+  const exporters = Object.entries({ 'low-node:9100': 'db', 'low-other:9100': 'web' }).map(
+    ([instance, tier]) => ({
+      labels: { __name__: 'node_memory_MemAvailable_bytes', job: 'node', instance, tier },
+      timesMs,
+      values: [300 * 2 ** 20],
+    }),
+  );
+  await remoteWrite(system.broker, encodeWriteRequest(exporters));
+  await page.goto(`${system.url}alerts`);
+  await press('New rule');
+  await dialog().getByLabel('Name').fill(name);
+  await choose('Measure', 'Memory available');
+  await choose('Hosts', 'Hosts with a label');
+  await dialog().getByLabel('Host label').fill('tier');
+  await dialog().getByLabel('Label value').fill('db');
+  await dialog().getByLabel('For', { exact: true }).fill('0s');
+  await dialog().getByLabel('Threshold').pressSequentially('90%');
+  await press('Save rule');
+  await dialog().getByText('"90%" is not a size. Enter one such as 600MiB.').waitFor();
+  await dialog().getByLabel('Threshold').fill('600MiB');
+  const legend = (): Promise<unknown> => legendOf(dialog().locator('section.chart'));
+  await expect
+    .poll(legend, WAIT)
+    .toEqual({ 'low-agent': '500 MiB', 'low-node': '300 MiB', threshold: '600 MiB' });
+  await dialog().getByRole('region', { name: 'Firings' }).getByText('300 MiB').waitFor();
+  expect(await accessibilityProblems(page)).toEqual([]);
+  await press('Save rule');
+  await dialog().getByText(`The rule ${name} is saved`).waitFor();
+  await showAlerts('rule', name, (await stored('rule')) as object);
+  const summary = 'Memory available on low-node is 300MiB, below the threshold of 600MiB';
+  const card = page.locator('.alert-card', { hasText: summary });
+  await card.getByRole('link', { name: 'Show on host' }).click();
+  await page.waitForURL(/hosts\/low-node\?.*chart=memory/);
+  await page.goBack();
+  await row(name).getByText('Memory available of the hosts with tier=db below 600MiB').waitFor();
+
+  await press(`Edit ${name}`);
+  expect(await dialog().getByLabel('Threshold').inputValue()).toBe('600MiB');
+  await choose('Hosts', 'Listed hosts');
+  await dialog().getByLabel('Hosts, separated by commas').fill('low-a*, low-other, typo');
+  await dialog()
+    .getByText(/No current host matches .*typo/)
+    .waitFor();
+  await expect
+    .poll(legend, WAIT)
+    .toEqual({ 'low-agent': '500 MiB', 'low-other': '300 MiB', threshold: '600 MiB' });
+  await press('Save rule');
+  await row(name).getByText('Memory available of low-a*, low-other, typo below 600MiB').waitFor();
+
+  await press('New rule');
+  await dialog().getByLabel('Name').fill(name);
+  await saveThreshold('90');
+  await dialog().getByRole('alert').getByText('already exists').waitFor();
+});
+
+test('a held alert says that its data is missing', async () => {
+  const annotations = { data_missing: 'The host is offline.' };
+  await showAlerts('Held', 'Held', { expression: 'vector(1)', severity: 'info', annotations });
+  await page.locator('.alert-card .note-warn', { hasText: 'The host is offline.' }).waitFor();
+  expect(await page.locator('.alert-card').textContent()).not.toContain('data_missing');
+});
+
 test('a panel creates an alert from its query, and keeps its unit in Explore', async () => {
   const url = `${system.configSync}/api/v1/config/dashboards/errors`;
   const chart = { type: 'timeseries', title: 'Errors', x: 0, y: 0, w: 24, h: 9 };
@@ -88,8 +179,9 @@ test('a panel creates an alert from its query, and keeps its unit in Explore', a
   onTestFinished(async () => void (await request(url, 'DELETE')));
   await page.goto(`${system.url}dashboards/errors`);
   await press('Alert on Errors');
-  await dialog().getByText('The query is now at 0.02.').waitFor();
-  await dialog().getByText('The values are ratios').waitFor();
+  await dialog().getByText('The query is now at 2 %.').waitFor();
+  await dialog().getByLabel('Threshold').fill('5%');
+  await dialog().getByText('vector(0.02) > 0.05').first().waitFor();
   expect(await accessibilityProblems(page)).toEqual([]);
   await press('Close');
   await press('Enlarge Errors');
@@ -142,6 +234,10 @@ test('a built-in rule is disabled, enabled, changed and reset, and then has no d
   await dialog().getByRole('button', { name: 'Disable' }).waitFor();
   expect(await stored(key)).toBeUndefined();
 
+  expect(await dialog().getByLabel('Threshold').inputValue()).toBe('1d');
+  expect(await dialog().locator('.query-field').count()).toBe(0);
+  await press('Edit query');
+  await dialog().locator('.cm-content').waitFor();
   await saveThreshold('3600');
   await dialog().waitFor({ state: 'detached' });
   expect(await stored(key)).toMatchObject({ expression: expect.stringMatching(/ < 3600$/) });

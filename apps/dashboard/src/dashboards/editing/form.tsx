@@ -86,34 +86,6 @@ export function TagsField({
   return <TextField title="Tags, separated by commas" value={text} onChange={change} />;
 }
 
-interface NumberProps extends FieldProps<number | undefined> {
-  readonly min?: number;
-  readonly max?: number;
-  readonly step?: number;
-}
-
-export function NumberField({ title, value, onChange, ...limits }: NumberProps): JSX.Element {
-  // Writing the value back while the user types would turn "0.0" into "0".
-  const input = useRef<HTMLInputElement>(null);
-  useLayoutEffect(() => {
-    if (input.current && input.current !== document.activeElement) input.current.value = String(value ?? '');
-  }, [value]);
-  return (
-    <label class="field">
-      <span>{title}</span>
-      <input
-        ref={input}
-        type="number"
-        step="any"
-        {...limits}
-        onInput={({ currentTarget }) =>
-          onChange(currentTarget.value === '' ? undefined : currentTarget.valueAsNumber)
-        }
-      />
-    </label>
-  );
-}
-
 /** A flag that is off is undefined, so that the document omits it. */
 export function FlagField({ title, value = false, onChange }: FieldProps<boolean | undefined>): JSX.Element {
   return (

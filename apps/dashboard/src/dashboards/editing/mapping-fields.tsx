@@ -1,13 +1,15 @@
 import { COLOURS, type Style } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { ChoiceField } from '../../chart/choice-field.tsx';
-import { ListField, NumberField, TextField } from './form.tsx';
+import { ListField, TextField } from './form.tsx';
+import { NumberField } from './number-field.tsx';
 
 type Mapping = NonNullable<Style['mappings']>[number];
 type Kind = (typeof KINDS)[number][0];
 
 interface MappingFieldsProps {
   readonly mappings: readonly Mapping[] | undefined;
+  readonly unit: string | undefined;
   onChange(mappings: Mapping[]): void;
 }
 
@@ -37,7 +39,7 @@ function classifyMapping({ value, pattern, missing }: Mapping): Kind {
   return pattern === undefined ? 'range' : 'pattern';
 }
 
-export function MappingFields({ mappings, onChange }: MappingFieldsProps): JSX.Element {
+export function MappingFields({ mappings, unit, onChange }: MappingFieldsProps): JSX.Element {
   return (
     <ListField noun="value mapping" items={mappings} fresh={NEW_CONDITIONS.value} onChange={onChange}>
       {(mapping, change) => {
@@ -55,8 +57,13 @@ export function MappingFields({ mappings, onChange }: MappingFieldsProps): JSX.E
             )}
             {kind === 'range' && (
               <>
-                <NumberField title="From" value={mapping.from} onChange={(from) => change({ from })} />
-                <NumberField title="To" value={mapping.to} onChange={(to) => change({ to })} />
+                <NumberField
+                  title="From"
+                  unit={unit}
+                  value={mapping.from}
+                  onChange={(from) => change({ from })}
+                />
+                <NumberField title="To" unit={unit} value={mapping.to} onChange={(to) => change({ to })} />
               </>
             )}
             {kind === 'pattern' && (

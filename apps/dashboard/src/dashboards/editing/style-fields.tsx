@@ -4,9 +4,10 @@ import type { JSX } from 'preact';
 import { ChoiceField } from '../../chart/choice-field.tsx';
 import { isChart } from '../panels/panel-data.ts';
 import { REDUCER_TITLES } from '../panels/reducer-titles.ts';
-import { FlagField, ListField, NumberField, TextField, type PanelFieldsProps } from './form.tsx';
+import { FlagField, ListField, TextField, type PanelFieldsProps } from './form.tsx';
 import { LegendFields } from './legend-fields.tsx';
 import { MappingFields } from './mapping-fields.tsx';
+import { NumberField } from './number-field.tsx';
 
 const UNIT_TITLES = {
   short: 'Number',
@@ -44,9 +45,7 @@ export function StyleFields({ panel, onChange }: PanelFieldsProps): JSX.Element 
         />
         <NumberField
           title="Decimals"
-          min={0}
-          max={20}
-          step={1}
+          countMax={20}
           value={style.decimals}
           onChange={(decimals) => change({ decimals })}
         />
@@ -66,8 +65,12 @@ export function StyleFields({ panel, onChange }: PanelFieldsProps): JSX.Element 
             onChoose={(reduce) => onChange({ reduce })}
           />
         )}
-        {hasScale && <NumberField title="Min" value={style.min} onChange={(min) => change({ min })} />}
-        {hasScale && <NumberField title="Max" value={style.max} onChange={(max) => change({ max })} />}
+        {hasScale && (
+          <NumberField title="Min" unit={style.unit} value={style.min} onChange={(min) => change({ min })} />
+        )}
+        {hasScale && (
+          <NumberField title="Max" unit={style.unit} value={style.max} onChange={(max) => change({ max })} />
+        )}
       </div>
       {type === 'timeseries' && (
         <>
@@ -107,6 +110,7 @@ export function StyleFields({ panel, onChange }: PanelFieldsProps): JSX.Element 
             <>
               <NumberField
                 title="At or above (empty: base colour)"
+                unit={style.unit}
                 value={from}
                 onChange={(next) => changeStep({ from: next })}
               />
@@ -123,6 +127,7 @@ export function StyleFields({ panel, onChange }: PanelFieldsProps): JSX.Element 
       {type !== 'heatmap' && (
         <MappingFields
           mappings={style.mappings}
+          unit={style.unit}
           onChange={(mappings) => change({ mappings, ...(type === 'table' && visible) })}
         />
       )}
