@@ -24,7 +24,7 @@ describe('on a system that the launcher started', () => {
     ['guides/alerts.md', 0],
     ['guides/import-and-export.md', 1],
     ['operations/backup-and-restore.md', 0],
-    ['operations/delete-series.md', 0],
+    ['operations/retention.md', 0],
     ['guides/scraping.md', 1],
     ['getting-started.md', 3],
   ])(
