@@ -1,5 +1,5 @@
 /**
- * The service that the manual promises while a system changes (docs/operations/growth.md). The launcher
+ * The service that the manual promises while a system changes (docs/operations/storage.md). The launcher
  * restarts all processes at once, so restarts have a limit of their own, and count towards no other limit.
  */
 import assert from 'node:assert/strict';

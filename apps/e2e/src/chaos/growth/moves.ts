@@ -1,4 +1,4 @@
-/** The moves of docs/operations/growth.md, by its commands. Each kills one process. */
+/** The moves of docs/operations/storage.md, by its commands. Each kills one process. */
 import assert from 'node:assert/strict';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
