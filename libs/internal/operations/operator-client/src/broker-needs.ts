@@ -1,4 +1,4 @@
-/** Estimates the needs of a broker that holds a whole fleet. docs/operations/sizing.md explains them. */
+/** Estimates the needs of a broker that holds a whole fleet (docs/internals/capacity-model.md). */
 import { formatBytes } from './text/format-bytes.ts';
 
 const GIB = 2 ** 30;
