@@ -1,6 +1,6 @@
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { HostFilter, MetricFilter, SubscribeFrame } from '@ringwatch/live';
-import { encodeFrame, parseClientFrame } from '@ringwatch/live/internal/client';
+import { encodeFrame, parseOwnFrame } from '@ringwatch/live/internal/client';
 import type { Decoder } from './event-decoder.ts';
 import type { LiveEvent } from './live-event.ts';
 
@@ -76,7 +76,7 @@ export function checkRequest(filters: Filters, everyMs: number): Filters {
   try {
     const unknown = Object.keys(filters).find((field) => field !== 'hosts' && field !== 'metrics');
     if (unknown !== undefined) throw new Error(`unknown filter "${unknown}"; use hosts or metrics`);
-    const frame = parseClientFrame(encodeFrame({ ...filters, type: 'subscribe', id: 'check', everyMs }));
+    const frame = parseOwnFrame(encodeFrame({ ...filters, type: 'subscribe', id: 'check', everyMs }));
     const { hosts, metrics } = frame as SubscribeFrame;
     return { ...(hosts && { hosts }), ...(metrics && { metrics }) };
   } catch (error) {

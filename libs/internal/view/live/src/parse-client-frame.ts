@@ -41,9 +41,18 @@ export const CLIENT_FRAME_TYPES = Object.keys(PARSERS) as readonly ClientFrame['
  * `frame_unknown_type`, `frame_unknown_field`, `too_many_patterns` or `pattern_too_long`.
  */
 export function parseClientFrame(text: string): ClientFrame {
+  return readFrame(text, (json) => parseJson(json, JSON_OPTIONS));
+}
+
+/** Like {@link parseClientFrame}, for a frame that this process encoded. A page then needs no JSON parser. */
+export function parseOwnFrame(text: string): ClientFrame {
+  return readFrame(text, JSON.parse);
+}
+
+function readFrame(text: string, parse: (json: string) => unknown): ClientFrame {
   if (text.length > FRAME_SIZE_MAX)
     throw refuse('frame_too_large', `the frame exceeds ${FRAME_SIZE_MAX} bytes`);
-  const frame = objectOf(parseJson(text, JSON_OPTIONS), 'frame');
+  const frame = objectOf(parse(text), 'frame');
   if (frame['v'] !== LIVE_VERSION) throw refuse('frame_version', `v must be ${LIVE_VERSION}`);
   const type = CLIENT_FRAME_TYPES.find((known) => known === frame['type']);
   if (type === undefined) throw refuse('frame_unknown_type', 'type must be subscribe, unsubscribe or ping');
