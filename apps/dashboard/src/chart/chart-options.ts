@@ -8,7 +8,7 @@ import { timeZone } from '../format/time-zone.ts';
 import { formatTicks } from '../format/units.ts';
 import type { TimeSpan } from '../route.ts';
 import type { Palette } from '../theme.ts';
-import type { ChartShape, SeriesShape, ValueAxis } from './chart-shape.ts';
+import { SOLID_LINES_MAX, type ChartShape, type SeriesShape, type ValueAxis } from './chart-shape.ts';
 import { lonePoints, pointsWithin, type Column } from './columns.ts';
 import { stackOf, type DrawnData } from './drawn-data.ts';
 
@@ -21,7 +21,6 @@ const FONT = '11px system-ui, sans-serif';
 const AXIS_WIDTH = 66;
 const DRAG_MIN_PIXELS = 8;
 const DOT_SIZE = 6;
-const SOLID_LINES_MAX = 8;
 const DASH = [6, 4];
 /** Opacity of stacked areas. They have no outlines, which would hide thin layers. */
 const STACK_ALPHA = 0.8;

@@ -83,3 +83,5 @@ export interface ChartPoints {
 
 /** Maximum number of lines that stay readable in one chart. */
 export const SERIES_MAX = 12;
+/** The number of colours that are easy to tell apart. Further lines are dashed. */
+export const SOLID_LINES_MAX = 8;

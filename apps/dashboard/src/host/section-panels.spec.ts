@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SERIES_MAX } from '../chart/chart-shape.ts';
+import { SERIES_MAX, SOLID_LINES_MAX } from '../chart/chart-shape.ts';
 import { formatValue } from '../format/units.ts';
 import { ColumnReader } from './column-reader.ts';
 import { HostWindow } from './host-window.ts';
@@ -91,4 +91,17 @@ test('programs replace the sums by name, and a container has its title', () => {
     'Busiest processes: sh (root) 10 %',
     'Services and containers: cache 100 %',
   ]);
+});
+
+test('each line has its own colour, and the highest lines are solid whatever their names', () => {
+  const metrics = Object.fromEntries(
+    Array.from({ length: SERIES_MAX }, (_, i) => [`cgroup_memory_bytes{name="s${i}"}`, i]),
+  );
+  const window = new HostWindow();
+  window.merge([{ timestamp: 1, metrics }]);
+  const [section] = sectionsOf(Object.keys(metrics), new ColumnReader(window));
+  const { series } = section!.panels[0]!;
+  expect(new Set(series.map(({ colour }) => colour)).size).toBe(SERIES_MAX);
+  const dashed = series.filter(({ colour }) => colour >= SOLID_LINES_MAX);
+  expect(dashed.map(({ label }) => label)).toEqual(['s0', 's1', 's2', 's3']);
 });

@@ -1,6 +1,6 @@
 /** The charts of the titled sections of a host's page. This module loads only for a host that has them. */
 import type { Unit } from '../format/units.ts';
-import { SERIES_MAX } from '../chart/chart-shape.ts';
+import { SERIES_MAX, SOLID_LINES_MAX } from '../chart/chart-shape.ts';
 import type { Column } from '../chart/columns.ts';
 import type { ChartTopic } from './chart-topics.ts';
 import { shareOf, sumOf, type ColumnReader } from './column-reader.ts';
@@ -141,16 +141,7 @@ function panelOf(
   const rates = metric.endsWith('_total');
   // An ended series keeps its key, and would use up a colour. A rate gets its value with the next report.
   const lines = replaceLines(own, successors).filter((line) => rates || hasValue(line.read(ranked)));
-  const highest = new Set(
-    lines
-      .map((line) => ({ line, peak: peakOf(line.read(ranked)) }))
-      .sort((a, b) => b.peak - a.peak)
-      .slice(0, SERIES_MAX)
-      .map(({ line }) => line),
-  );
-  const series = lines
-    .filter((line) => highest.has(line))
-    .map((line, colour): PanelSeries => ({ ...line, colour }));
+  const series = selectHighest(lines, ranked);
   const notes = [chart.note ?? [], lines.length > SERIES_MAX ? `top ${SERIES_MAX}` : []];
   const shape = {
     topic,
@@ -163,6 +154,22 @@ function panelOf(
   if (metric === INODES) return { id: 'inodes', full: 1, ...shape };
   const drawn = successors.length > 0 && chart.successor ? chart.successor : metric;
   return { id: `metric-${metric}`, metric: drawn, rates, ...shape };
+}
+
+/**
+ * Keeps the lines with the highest peaks, and gives the very highest the distinct, solid colours. Within
+ * each group the colours follow the names, so that a change of ranks does not swap them.
+ */
+function selectHighest(lines: readonly Line[], ranked: ColumnReader): PanelSeries[] {
+  const byPeak = lines
+    .map((line) => ({ line, peak: peakOf(line.read(ranked)) }))
+    .sort((a, b) => b.peak - a.peak)
+    .map(({ line }) => line);
+  const groups = [byPeak.slice(0, SOLID_LINES_MAX), byPeak.slice(SOLID_LINES_MAX, SERIES_MAX)];
+  const byColour = groups.flatMap((group) => lines.filter((line) => group.includes(line)));
+  return lines
+    .filter((line) => byColour.includes(line))
+    .map((line) => ({ ...line, colour: byColour.indexOf(line) }));
 }
 
 /** The user is part of the name only if several users run the program. */

@@ -98,9 +98,11 @@ test.each(['ill-agent', 'ill-exporter'])('every chart address shows values of %s
     // A load of the page for each topic would take much longer.
     const search = `?from=${end - 300}&to=${end}&chart=${topic}`;
     await page.evaluate(`history.pushState(null, '', '${search}'); dispatchEvent(new Event('popstate'))`);
-    const firstValue = async (): Promise<string> =>
-      `${topic} ${Object.values(await legendOf(linked(topic)))[0]}`;
-    await expect.poll(firstValue, WAIT).toMatch(/ \d/);
+    await linked(topic).waitFor(WAIT);
+    for (const card of await page.locator('[data-linked]').all()) {
+      const firstValue = async (): Promise<string> => `${topic} ${Object.values(await legendOf(card))[0]}`;
+      await expect.poll(firstValue, WAIT).toMatch(/ \d/);
+    }
     await expect.poll(() => isInView(linked(topic)), WAIT).toBe(true);
   }
 });

@@ -24,7 +24,10 @@ function sharedMetrics(step: number): Metrics {
     'md_disks{device="md0",state="active"}': 2 - ill,
     'md_disks{device="md0",state="failed"}': ill,
     'filesystem_readonly{device="/dev/sdb1",mountpoint="/srv"}': ill,
+    'filesystem_device_error{device="/dev/sdc1",mountpoint="/mnt"}': ill,
+    'network_up{device="eth0"}': 1 - ill,
     timex_sync_status: 1 - ill,
+    timex_offset_seconds: 0.25,
   };
 }
 
@@ -34,6 +37,8 @@ function renamedMetrics(step: number): (readonly [string, string, number])[] {
   const sensor = '{chip="nvme",sensor="temp1"}';
   return [
     ['vmstat_total{field="oom_kill"}', 'vmstat_oom_kill', step >= ONSET ? 1 : 0],
+    ['vmstat_total{field="pgmajfault"}', 'vmstat_pgmajfault', 600 * step],
+    ['netstat_total{field="TcpExt_ListenOverflows"}', 'netstat_TcpExt_ListenOverflows', 20 * step],
     ['swap_total_bytes', 'memory_SwapTotal_bytes', 512 * MIB],
     ['swap_free_bytes', 'memory_SwapFree_bytes', 128 * MIB],
     [`network_receive_errors_total${eth0}`, `network_receive_errs_total${eth0}`, 10 * step],

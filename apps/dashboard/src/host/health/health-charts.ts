@@ -24,6 +24,11 @@ interface ChartSpec extends Appearance {
 }
 
 export const LOCAL_FILE_SYSTEMS: readonly string[] = MEASURE_BY_ID.space.exporter.matchers ?? [];
+const PHYSICAL_INTERFACES = MEASURE_BY_ID.network.exporter.matchers ?? [];
+
+function rateOf(name: string): ChartSpec['lines'][string] {
+  return (select, window) => `rate(${select(name)}[${window}])`;
+}
 
 function sumOfDirections(counter: string): ChartSpec['lines'][string] {
   return (select, window) =>
@@ -33,7 +38,7 @@ function sumOfDirections(counter: string): ChartSpec['lines'][string] {
 }
 
 function stalledShare(resource: string): ChartSpec['lines'][string] {
-  return (select, window) => `rate(${select(`node_pressure_${resource}_waiting_seconds_total`)}[${window}])`;
+  return rateOf(`node_pressure_${resource}_waiting_seconds_total`);
 }
 
 const CHARTS: readonly ChartSpec[] = [
@@ -84,6 +89,17 @@ const CHARTS: readonly ChartSpec[] = [
     lines: { '': (select) => `${select('node_filesystem_readonly', ...LOCAL_FILE_SYSTEMS)} == 1` },
   },
   {
+    id: 'failing-file-systems',
+    topic: 'readonly',
+    title: 'Unreadable file systems',
+    unit: 'number',
+    kind: 'stack',
+    emptyText: 'Every file system responds in the time shown.',
+    metrics: ['node_filesystem_device_error'],
+    by: ['mountpoint', 'device'],
+    lines: { '': (select) => `${select('node_filesystem_device_error', ...LOCAL_FILE_SYSTEMS)} == 1` },
+  },
+  {
     id: 'oom',
     topic: 'oom',
     title: 'Out-of-memory kills',
@@ -103,6 +119,14 @@ const CHARTS: readonly ChartSpec[] = [
     lines: { synchronised: (select) => select('node_timex_sync_status') },
   },
   {
+    id: 'clock-offset',
+    topic: 'clock',
+    title: 'Clock offset',
+    unit: 'seconds',
+    metrics: ['node_timex_offset_seconds'],
+    lines: { offset: (select) => select('node_timex_offset_seconds') },
+  },
+  {
     id: 'swap',
     topic: 'swap',
     title: 'Swap',
@@ -114,6 +138,14 @@ const CHARTS: readonly ChartSpec[] = [
     },
   },
   {
+    id: 'major-faults',
+    topic: 'swap',
+    title: 'Major page faults',
+    unit: 'per-second',
+    metrics: ['node_vmstat_pgmajfault'],
+    lines: { faults: rateOf('node_vmstat_pgmajfault') },
+  },
+  {
     id: 'network-errors',
     topic: 'network-errors',
     title: 'Network errors',
@@ -121,6 +153,28 @@ const CHARTS: readonly ChartSpec[] = [
     metrics: ['node_network_receive_errs_total'],
     by: ['device'],
     lines: { errors: sumOfDirections('errs'), drops: sumOfDirections('drop') },
+  },
+  {
+    id: 'links',
+    topic: 'network-errors',
+    title: 'Links',
+    note: '1 is up',
+    unit: 'number',
+    full: 1,
+    metrics: ['node_network_up'],
+    by: ['device'],
+    lines: { '': (select) => select('node_network_up', ...PHYSICAL_INTERFACES) },
+  },
+  {
+    id: 'socket-overflows',
+    topic: 'network-errors',
+    title: 'Socket overflows',
+    unit: 'per-second',
+    metrics: ['node_netstat_TcpExt_ListenOverflows'],
+    lines: {
+      'TCP accept queue': rateOf('node_netstat_TcpExt_ListenOverflows'),
+      'UDP receive buffer': rateOf('node_netstat_Udp_RcvbufErrors'),
+    },
   },
   {
     id: 'conntrack',

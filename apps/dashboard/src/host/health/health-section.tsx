@@ -17,7 +17,8 @@ export function HealthSection({ route, health }: HealthSectionProps): JSX.Elemen
   if (charts.length === 0) return null;
   const topics = new Set([route.chart, ...faults.map(({ topic }) => topic)]);
   const drawn = charts.filter(({ topic }) => topics.has(topic));
-  const offered = charts.filter(({ topic }) => !topics.has(topic));
+  const firstOfTopics = charts.filter((chart) => chart === charts.find(({ topic }) => topic === chart.topic));
+  const offered = firstOfTopics.filter(({ topic }) => !topics.has(topic));
   return (
     <>
       <h2>Health</h2>
@@ -36,6 +37,7 @@ export function HealthSection({ route, health }: HealthSectionProps): JSX.Elemen
       )}
       {offered.length > 0 && (
         <nav class="health-links" aria-label="More charts">
+          <span class="muted">Show a chart:</span>
           {offered.map(({ id, topic, title }) => (
             <TopicLink key={id} class="button" to={{ ...route, chart: topic }}>
               {title}

@@ -21,6 +21,8 @@ const AGENT_SELECTORS: Readonly<Record<string, Selector>> = {
   node_hwmon_temp_celsius: ['temperature_celsius'],
   node_memory_SwapFree_bytes: ['swap_free_bytes'],
   node_memory_SwapTotal_bytes: ['swap_total_bytes'],
+  node_netstat_TcpExt_ListenOverflows: ['netstat_total', 'field="TcpExt_ListenOverflows"'],
+  node_netstat_Udp_RcvbufErrors: ['netstat_total', 'field="Udp_RcvbufErrors"'],
   node_network_receive_errs_total: ['network_receive_errors_total'],
   node_network_receive_drop_total: ['network_receive_drops_total'],
   node_network_transmit_errs_total: ['network_transmit_errors_total'],
@@ -29,6 +31,7 @@ const AGENT_SELECTORS: Readonly<Record<string, Selector>> = {
   node_nf_conntrack_entries_limit: ['conntrack_entries_limit'],
   node_pressure_cpu_waiting_seconds_total: ['pressure_stall_seconds_total'],
   node_vmstat_oom_kill: ['vmstat_total', 'field="oom_kill"'],
+  node_vmstat_pgmajfault: ['vmstat_total', 'field="pgmajfault"'],
 };
 
 function toAgentSelector(name: string): Selector {

@@ -86,7 +86,7 @@ export function ProgramTable({ route, series, reader, span }: ProgramTableProps)
       <footer>
         <p class="muted">
           CPU is a share of one core. Services and containers include their programs and their page cache. I/O
-          is unavailable if the agent may not read it.
+          is unavailable if the agent may not read it, and for idle services and containers.
         </p>
         {mostRows.current > FIRST_ROWS && (
           <button type="button" class="button" onClick={() => setShowsAll(!showsAll)}>
