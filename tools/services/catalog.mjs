@@ -91,6 +91,12 @@ export const CATALOG = {
     debian: { sid: ['prometheus-node-exporter'] },
     remedy: 'install node exporter',
   },
+  'blackbox-exporter': {
+    commands: { blackbox_exporter: 'usr/bin/prometheus-blackbox-exporter' },
+    aliases: ['prometheus-blackbox-exporter'],
+    debian: { sid: ['prometheus-blackbox-exporter'] },
+    remedy: 'install blackbox exporter',
+  },
   // Debian has no package of it.
   seaweedfs: {
     commands: { weed: 'bin/weed' },

@@ -123,6 +123,42 @@ export function startEtcd(options?: EtcdOptions): Promise<EtcdCluster | Missing>
 export function startVictoriaMetrics(
   options?: Pick<ServerOptions, 'args' | 'folder'>,
 ): Promise<Server | Missing>;
+export function startBlackboxExporter(options: {
+  readonly modules: Readonly<Record<string, object>>;
+}): Promise<(Server & { readonly version: string }) | Missing>;
+
+/** A private key, and its certificate with the intermediate certificate, in PEM. */
+export interface TlsIdentity {
+  readonly key: string;
+  readonly cert: string;
+}
+
+export interface TestAuthority {
+  readonly caFile: string;
+  /** With negative `days`, the certificate has expired. `names` is OpenSSL's `subjectAltName`. */
+  issue(days: number, names?: string): TlsIdentity;
+  remove(): void;
+}
+
+export interface WebServer {
+  readonly address: string;
+  readonly url: string;
+  /** Replaces the certificate. */
+  present(identity: TlsIdentity): void;
+  stop(): Promise<void>;
+  /** Listens on the same port again. */
+  restart(): Promise<void>;
+}
+
+export function createTestAuthority(options?: {
+  readonly rootDays?: number;
+  readonly intermediateDays?: number;
+}): TestAuthority;
+/** Serves HTTPS if there is an `identity`. */
+export function startWebServer(
+  handler: import('node:http').RequestListener,
+  identity?: TlsIdentity,
+): Promise<WebServer>;
 export function startNodeExporter(
   options?: Pick<ServerOptions, 'args'>,
 ): Promise<(Server & { readonly version: string }) | Missing>;

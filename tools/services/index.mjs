@@ -21,6 +21,8 @@ export {
   ensureStrace,
   ensureWasmCompiler,
 } from './programs.mjs';
+export { startBlackboxExporter } from './blackbox-exporter.mjs';
+export { createTestAuthority, startWebServer } from './checked-servers.mjs';
 export { startNodeExporter } from './node-exporter.mjs';
 export { startPrometheus } from './prometheus.mjs';
 export { ask as askRedis, startRedisCluster, startRedisSentinel, startSentinel } from './redis-groups.mjs';

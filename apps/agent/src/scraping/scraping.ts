@@ -19,6 +19,7 @@ import {
   targetOfUrl,
 } from '@ringwatch/scrape';
 import type { Discovery, Scrape, TargetDefaults } from '@ringwatch/scrape';
+import { fileChecksOf } from '@ringwatch/scrape/internal/checks';
 import type { ConfigReloader } from '@ringwatch/scrape/internal/prometheus';
 import type { Metrics, Readiness } from '@ringwatch/service';
 import { discoveryVariables } from '@ringwatch/service/internal';
@@ -181,7 +182,13 @@ export class Scraping {
     const listenerOf = (source: string) => (found: Discovery) => this.#scraper.setTargets(source, found);
     for (const pattern of config.scrapeFile)
       void discoverFiles(
-        { pattern, targetOf: fileTargetsOf(defaults), clock, onChange: listenerOf(`file ${pattern}`) },
+        {
+          pattern,
+          targetOf: fileTargetsOf(defaults),
+          readChecks: fileChecksOf(defaults),
+          clock,
+          onChange: listenerOf(`file ${pattern}`),
+        },
         signal,
       );
     if (consul === undefined || !scrapesConsul(config)) return;
@@ -203,6 +210,7 @@ export class Scraping {
           ...(this.#reloader?.filePatterns ?? []).map((pattern) => ({ pattern, matchesHidden: true })),
         ],
         targetOf: fileTargetsOf(targetDefaultsOf(config)),
+        readChecks: fileChecksOf(targetDefaultsOf(config)),
         clock,
         onChange: (found) => this.#scraper.setTargets(`file ${path}`, found),
       },

@@ -10,6 +10,7 @@ import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { Agent as HttpAgent, request as requestHttp, type IncomingMessage } from 'node:http';
 import { request as requestHttps, type RequestOptions } from 'node:https';
+import type { Socket } from 'node:net';
 import { unescape } from 'node:querystring';
 import type { SecureContextOptions, SecureVersion } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
@@ -62,6 +63,13 @@ export interface HttpRequest {
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly signal: AbortSignal;
+  /** Replaces {@link sendRequest} for the first request and for each redirect. */
+  readonly send?: (url: URL, request: SingleRequest) => Promise<IncomingMessage>;
+}
+
+export interface SingleRequest extends Pick<HttpRequest, 'http' | 'headers' | 'signal'> {
+  /** An open connection to the server, which serves only this request. For HTTPS, it has TLS already. */
+  readonly connection?: Socket;
 }
 
 /** Idle connections are probed every 10 s, so that firewalls keep them, and closed after five minutes. */
@@ -77,7 +85,7 @@ const POOLED_GZIP_BYTES_MIN = 32 * 1024;
 const PARSING = { insecureHTTPParser: true, maxHeaderSize: 1024 * 1024 };
 const COMPRESSION = /\b(?:br|compress|deflate|gzip|snappy|zstd)\b/i;
 const REDIRECTS_MAX = 10;
-const REDIRECT_STATUSES = new Set([301, 302, 303, 307, 308]);
+export const REDIRECT_STATUSES: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
 /** @throws {Fault} `deadline_exceeded`, `unavailable`, or the fault of `read`. */
 export async function httpGet<T>(
@@ -111,12 +119,16 @@ export async function httpGet<T>(
  */
 export async function sendRequest(
   url: URL,
-  { http, headers, signal }: Pick<HttpRequest, 'http' | 'headers' | 'signal'>,
+  { http, headers, signal, connection }: SingleRequest,
   body?: string,
 ): Promise<IncomingMessage> {
   const tls = url.protocol === 'https:' ? await tlsOptionsOf(http.tls ?? {}) : {};
   const allHeaders = { 'user-agent': 'ringwatch-agent', ...headers, ...(await headersOf(http)) };
   const options = { ...tls, method: body === undefined ? 'GET' : 'POST', signal, headers: allHeaders };
+  if (connection !== undefined) {
+    const { defaultPort } = url.protocol === 'https:' ? HTTPS : HTTP;
+    return send(url, { ...options, agent: undefined, defaultPort, createConnection: () => connection }, body);
+  }
   const proxy = http.proxy && selectProxy(url, http.proxy);
   if (proxy === undefined) return send(url, options, body);
   if (url.protocol === 'https:') {
@@ -166,12 +178,13 @@ export function requestFault(problem: string): Fault {
   return new Fault('unavailable', problem, { reason: 'scrape_failed' });
 }
 
-async function followRedirects({ url, http, headers, signal }: HttpRequest): Promise<IncomingMessage> {
+async function followRedirects(request: HttpRequest): Promise<IncomingMessage> {
+  const { url, http, headers, signal, send: sendOne = sendRequest } = request;
   let location = new URL(url);
   const { origin, username, password } = location;
   let settings = http;
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-    const response = await sendRequest(location, { http: settings, headers, signal });
+    const response = await sendOne(location, { http: settings, headers, signal });
     if (http.followsRedirects === false || !REDIRECT_STATUSES.has(response.statusCode ?? 0)) return response;
     response.destroy();
     location = new URL(response.headers.location ?? '', location);
@@ -185,8 +198,8 @@ async function followRedirects({ url, http, headers, signal }: HttpRequest): Pro
 /** A server may close an idle connection at the moment of its reuse. The request then gets a new one. */
 function send(url: URL, options: RequestOptions, body: string | undefined): Promise<IncomingMessage> {
   const { open, agent, defaultPort } = url.protocol === 'https:' ? HTTPS : HTTP;
-  // A tunnel serves one request, and a POST must not be repeated for a malformed response.
-  const isRepeatable = body === undefined && !('socket' in options);
+  // A tunnel or a given connection serves one request, and a POST must not be repeated.
+  const isRepeatable = body === undefined && !('socket' in options) && !('createConnection' in options);
   return new Promise((resolve, reject) => {
     let hasResponse = false;
     const request = open(url, { agent, ...PARSING, ...options }, (response) => {

@@ -7,11 +7,12 @@
  * 3. A scrape that is in flight when the loop stops yields nothing.
  * 4. A removed target gets its markers after two missed scrapes, dated at the first. A target that returns or
  *    moves to another agent therefore has no gap: the first value of a timestamp wins.
+ * 5. A check that fails is a successful scrape, as with blackbox exporter. Only its listed health is `down`.
  */
 import { crc32 } from 'node:zlib';
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { LINE_LENGTH_MAX } from './exposition.ts';
-import { fetchExposition } from './fetch-exposition.ts';
+import { fetchExposition, type FetchOptions } from './fetch-exposition.ts';
 import { requestFault } from './http-client.ts';
 import {
   describeTarget,
@@ -19,7 +20,7 @@ import {
   type LastScrape,
   type TargetHealth,
 } from './listing/target-report.ts';
-import type { ParsedResponse, SkipReason } from './parse-response.ts';
+import type { Exposition, ParsedResponse, SkipReason } from './parse-response.ts';
 import { sampleLimitFault, TargetSeries, type Reading, type Scrape } from './target-series.ts';
 import { redactUrl, type Target } from './target.ts';
 
@@ -125,16 +126,16 @@ export class ScrapeLoop {
   }
 
   async #scrape(timeMs: number): Promise<void> {
-    const { bytesMax, samplesMax, onScrape, clock, fetch = fetchExposition } = this.#options;
+    const { bytesMax, samplesMax, onScrape, clock } = this.#options;
     const { signal } = this.#stop;
     const startMs = clock.monotonicMs();
     let reading: Reading | undefined;
     let failure: string | undefined;
     try {
       if (this.#target.failure !== undefined) throw requestFault(this.#target.failure);
-      const exposition = await fetch(this.#target, { bytesMax, clock, signal });
+      const { exposition, checkFailure } = await this.#request({ bytesMax, clock, signal });
       reading = await this.#series.read(exposition, timeMs, samplesMax, this.#target.policy);
-      failure = sampleLimitFault(reading)?.detail;
+      failure = sampleLimitFault(reading)?.detail ?? checkFailure;
     } catch (error) {
       failure = toFault(error).detail;
     }
@@ -144,6 +145,14 @@ export class ScrapeLoop {
     this.#setHealth(failure);
     this.#recordSkips(reading?.series.skipped ?? {});
     onScrape(this.#series.commit(reading, timeMs, durationMs), this.#target);
+  }
+
+  async #request(options: FetchOptions): Promise<{ exposition: Exposition; checkFailure?: string }> {
+    const { fetch = fetchExposition } = this.#options;
+    const target = this.#target;
+    if (target.check === undefined) return { exposition: await fetch(target, options) };
+    const { runCheck } = await import('./checks/run-check.ts');
+    return runCheck(target, target.check, options);
   }
 
   #recordSkips(skipped: ParsedResponse['skipped']): void {
@@ -161,13 +170,14 @@ export class ScrapeLoop {
     const { clock, logger } = this.#options;
     const fields = { url: redactUrl(this.#target.url), job: this.#target.labels['job'] };
     const health = failure === undefined ? 'up' : 'down';
+    const action = this.#target.check === undefined ? 'scrape' : 'check';
     if (health !== this.health) this.#onHealthChange();
     this.health = health;
     if (failure === undefined) {
-      if (this.#isFailureLogged) logger.info(fields, 'scrape succeeded again');
+      if (this.#isFailureLogged) logger.info(fields, `${action} succeeded again`);
       this.#isFailureLogged = false;
     } else if (clock.monotonicMs() >= this.#nextLogMs) {
-      logger.warn({ ...fields, detail: failure }, 'scrape failed');
+      logger.warn({ ...fields, detail: failure }, `${action} failed`);
       this.#isFailureLogged = true;
       this.#nextLogMs = clock.monotonicMs() + LOG_INTERVAL_MS;
     }

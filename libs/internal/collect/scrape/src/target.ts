@@ -48,6 +48,16 @@ export interface DroppedTargets {
   readonly listed: readonly Labels[];
 }
 
+/** The settings of a target that the agent tests instead of scraping it. The URL's scheme is its kind. */
+export interface Check {
+  /** The accepted HTTP statuses. Empty accepts 200 to 299. */
+  readonly statuses: readonly number[];
+  /** A text that the response body must contain. */
+  readonly text: string | undefined;
+  /** The PEM file that replaces the default CAs. */
+  readonly caFile: string | undefined;
+}
+
 export interface Target {
   /** The key of the target's `up` series. Targets with equal ids would write the same series. */
   readonly id: string;
@@ -65,6 +75,8 @@ export interface Target {
   readonly origin?: { readonly job: string; readonly labels: Labels };
   /** If present, each scrape fails with this message, and sends no request. */
   readonly failure?: string;
+  /** @internal */
+  readonly check?: Check;
 }
 
 export interface TargetDefaults {

@@ -10,7 +10,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { sleep, toFault, type Clock } from '@ringwatch/kernel';
 import { expandPattern, isPattern } from './file-pattern.ts';
 import type { SourceState } from './polling.ts';
-import { parseTargetFile, type TargetOf } from './target-file.ts';
+import { parseTargetFile, type ReadChecks, type TargetOf } from './target-file.ts';
 
 interface FileSelection {
   /** A path, or a pattern of file-pattern.ts. */
@@ -25,6 +25,8 @@ export interface FileDiscoveryOptions<T> extends FileSelection {
   /** A file that one of these discoveries reads, under any path, counts as missing. */
   readonly listOtherReaders?: () => readonly FileSelection[];
   readonly targetOf: TargetOf<T>;
+  /** Without it, a file with checks is invalid. @internal */
+  readonly readChecks?: ReadChecks<T>;
   readonly clock: Clock;
   readonly onChange: (discovery: SourceState<T>) => void;
 }
@@ -38,7 +40,7 @@ const FILES_MAX = 1_000;
 
 /** Runs until `signal` aborts. */
 export async function discoverFiles<T>(options: FileDiscoveryOptions<T>, signal: AbortSignal): Promise<void> {
-  const { pattern, isOptional = false, targetOf, clock, onChange } = options;
+  const { pattern, isOptional = false, clock, onChange } = options;
   let files: ReadonlyMap<string, SourceState<T>> = new Map();
   let applied: Contents | undefined;
   let previous: Contents | undefined;
@@ -48,7 +50,7 @@ export async function discoverFiles<T>(options: FileDiscoveryOptions<T>, signal:
     previous = contents;
     if (!isStable || isDeepStrictEqual(contents, applied)) continue;
     applied = contents;
-    files = await parseFiles(contents, files, targetOf);
+    files = await parseFiles(contents, files, options);
     const found = [...files.values()];
     const isMissing = contents.size === 0 && !isOptional && !isPattern(basename(pattern));
     onChange({
@@ -66,13 +68,13 @@ export async function discoverFiles<T>(options: FileDiscoveryOptions<T>, signal:
 async function parseFiles<T>(
   contents: Contents,
   previous: ReadonlyMap<string, SourceState<T>>,
-  targetOf: TargetOf<T>,
+  { targetOf, readChecks }: FileDiscoveryOptions<T>,
 ): Promise<ReadonlyMap<string, SourceState<T>>> {
   const files = new Map<string, SourceState<T>>();
   for (const [path, content] of contents) {
     try {
       if (typeof content === 'string') throw new Error(content);
-      files.set(path, await parseTargetFile(path, content, targetOf));
+      files.set(path, await parseTargetFile(path, content, targetOf, readChecks));
     } catch (error) {
       const last = previous.get(path) ?? { targets: [], unanswered: [path] };
       files.set(path, { ...last, problems: [toFault(error).detail] });

@@ -1,6 +1,7 @@
 /** Reads a target file once, as an agent would, for `ringwatch check-config`. */
 import { toFault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
+import { fileChecksOf } from '../checks/file-checks.ts';
 import type { Discovery } from '../target.ts';
 import { readContent } from './file-discovery.ts';
 import { fileTargetsOf, parseTargetFile } from './target-file.ts';
@@ -13,7 +14,8 @@ const LIST_START = /^(?:[ \t\r]*(?:---[ \t\r]*)?(?:#[^\n]*)?\n)*[ \t]*(?:-\s|\[)
 export async function inspectTargetFile(path: string): Promise<Discovery | undefined> {
   const bytes = await readContent(path);
   if (!Buffer.isBuffer(bytes) || !isList(bytes, path)) return undefined;
-  return parseTargetFile(path, bytes, fileTargetsOf(DEFAULTS)).catch((error: unknown) => ({
+  const readChecks = fileChecksOf({ ...DEFAULTS, verifiesCaFiles: true });
+  return parseTargetFile(path, bytes, fileTargetsOf(DEFAULTS), readChecks).catch((error: unknown) => ({
     targets: [],
     problems: [toFault(error).detail],
   }));

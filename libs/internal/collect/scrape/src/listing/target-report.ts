@@ -49,8 +49,10 @@ export function describeTarget(
   health: TargetHealth,
   last: LastScrape | undefined,
 ): ActiveTarget {
+  // Gateways pass on only Prometheus' fields, so a discovered label marks a check.
+  const marker = target.check && { __check__: 'true' };
   return {
-    discoveredLabels: target.origin?.labels ?? target.labels,
+    discoveredLabels: target.origin?.labels ?? { ...target.labels, ...marker },
     labels: target.labels,
     scrapePool: target.origin?.job ?? target.labels['job'] ?? '',
     scrapeUrl: shownUrlOf(target.url),

@@ -7,6 +7,10 @@ const TARGETS_TEMPLATE = `# Prometheus exporters to scrape, in Prometheus' file_
 #
 # - targets: ['localhost:9100']
 #   labels: { job: node }
+#
+# Web servers, TCP ports and certificates to check:
+#
+# - checks: ['https://example.com', 'tcp://localhost:5432']
 `;
 
 const RECEIVERS_TEMPLATE = `# The receivers of alerts: slack, email, pagerduty or webhook.
