@@ -26,7 +26,7 @@ const OWN_FILES: readonly (readonly [string, Syntax?])[] = [
   ['start.yml', 'settings'],
   ['secrets/start.yml', 'settings'],
   ['receivers.yml', 'configuration'],
-  ['targets.yml'],
+  ['targets.yml', 'configuration'],
   ['listen.json'],
 ];
 const BROKER_FOLDER = /^broker(-\d)?$/;

@@ -39,7 +39,8 @@ test('a backup has the settings, the secrets and the named files, and nothing el
   const wanted = {
     'old/start.yml': `prometheus-config: "${root}/etc/prometheus.yml"\n`,
     'old/secrets/authority/ca.key': 'key',
-    'old/targets.yml': '- {targets: [a], labels: {url_file: unnamed}}\n',
+    'old/targets.yml': '- {targets: [a], labels: {url_file: unnamed}}\n- {checks: [], ca_file: ca.pem}\n',
+    'old/ca.pem': '',
     'old/listen.json': '{}',
     'old/receivers.yml': 'templates: [t/*.tmpl]\nreceivers: [{url_file: a.url, body: {x_file: unnamed}}]\n',
     'old/a.url': 'https://chat.example/secret',
