@@ -2,6 +2,7 @@
 export const ADD_SUBJECTS = {
   machine: { title: 'Machine', hint: 'Run the agent' },
   exporter: { title: 'Exporter', hint: 'Scrape a service' },
+  check: { title: 'Check', hint: 'Test a URL or port' },
   prometheus: { title: 'Prometheus', hint: 'Use remote_write' },
   otlp: { title: 'OpenTelemetry', hint: 'Send OTLP' },
   receiver: { title: 'Receiver', hint: 'Get notified' },

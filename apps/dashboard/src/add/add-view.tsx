@@ -6,6 +6,7 @@ import type { AddRoute } from '../route.ts';
 import { ARRIVAL_POLL_MS, getSetup, type Setup } from './add-api.ts';
 import { ADD_SUBJECTS, type AddSubject } from './add-subjects.ts';
 import './add.css';
+import { CheckSection } from './check-section.tsx';
 import { ExporterSection } from './exporter-section.tsx';
 import { MachineSection } from './machine-section.tsx';
 import { ReceiverSection } from './receiver-section.tsx';
@@ -15,6 +16,7 @@ import { SubjectLinks } from './subject-links.tsx';
 const SECTIONS: Readonly<Record<AddSubject, (props: { readonly setup: Setup }) => JSX.Element>> = {
   machine: MachineSection,
   exporter: ExporterSection,
+  check: CheckSection,
   prometheus: PrometheusSection,
   otlp: OtlpSection,
   receiver: ReceiverSection,

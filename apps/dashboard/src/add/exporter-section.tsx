@@ -1,22 +1,9 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { QueryNotes } from '../chart/query-notes.tsx';
-import { usePolled } from '../chart/use-polled.ts';
-import { JobLink } from '../jobs/job-link.tsx';
-import { TARGETS } from '../route.ts';
-import { shownName } from '../shell/shown-name.ts';
-import { ViewLink } from '../shell/view-link.tsx';
-import { ARRIVAL_POLL_MS, type Setup } from './add-api.ts';
-import { Arrivals } from './arrivals.tsx';
+import type { Setup } from './add-api.ts';
 import { EXAMPLE_TARGET, targetSnippet } from './file-snippets.ts';
-import { listTargets } from './series-sources.ts';
+import { NewTargets } from './new-targets.tsx';
 import { Snippet } from './snippet.tsx';
-
-const HEALTH = {
-  up: ['status-online', 'up'],
-  down: ['status-offline', 'down'],
-  unknown: ['status-unknown', 'waiting for the first scrape'],
-} as const;
 
 export function ExporterSection({ setup: { launcher } }: { readonly setup: Setup }): JSX.Element {
   const [given, setGiven] = useState({ address: '', job: '' });
@@ -56,33 +43,7 @@ export function ExporterSection({ setup: { launcher } }: { readonly setup: Setup
         )}
         <Snippet title={launcher?.targetsFile ?? 'targets.yml'} text={targetSnippet(address, job)} />
       </section>
-      <NewTargets />
+      <NewTargets noun="target" />
     </>
-  );
-}
-
-function NewTargets(): JSX.Element {
-  const polled = usePolled('', listTargets, ARRIVAL_POLL_MS);
-  const items = polled.value?.targets.map(
-    ({ scrapePool, scrapeUrl = '', health = 'unknown', lastError }) => ({
-      key: `${scrapePool} ${scrapeUrl}`,
-      content: (
-        <>
-          <ViewLink to={{ ...TARGETS, find: scrapeUrl }}>
-            <bdi>{shownName(scrapeUrl)}</bdi>
-          </ViewLink>
-          <JobLink job={scrapePool}>
-            Dashboard of <bdi>{shownName(scrapePool)}</bdi>
-          </JobLink>
-          <span class={`status-text ${HEALTH[health][0]}`}>{HEALTH[health][1]}</span>
-          {lastError && <p class="status-text status-offline">{lastError}</p>}
-        </>
-      ),
-    }),
-  );
-  return (
-    <Arrivals noun="target" items={items} delay="It appears seconds after you save the file.">
-      <QueryNotes polled={polled} warnings={polled.value?.warnings ?? []} />
-    </Arrivals>
   );
 }

@@ -15,6 +15,33 @@ export function targetSnippet(address: string, job: string): string {
   return `- targets: [${quoteYaml(host)}]\n  labels:\n${pairs.join('')}`;
 }
 
+/** An empty field is omitted. */
+export interface CheckFields {
+  readonly url: string;
+  /** One or more statuses. */
+  readonly status: string;
+  readonly contains: string;
+  readonly caFile: string;
+}
+
+/** Completes an address: `host:port` is a TCP check, a port with a path is HTTP, and the rest is HTTPS. */
+export function checkUrlOf(address: string): string {
+  if (address.includes('://')) return address;
+  const [, port, path] = /^[^/]*:(\d+)(\/.*)?$/s.exec(address) ?? [];
+  if (port === undefined || port === '443') return `https://${address}`;
+  return `${path === undefined ? 'tcp' : 'http'}://${address}`;
+}
+
+export function checkSnippet({ url, status, contains, caFile }: CheckFields): string {
+  const lines = [`- checks: [${quoteYaml(url)}]`];
+  const words = status.split(/[\s,]+/).filter(Boolean);
+  const statuses = words.map((word) => (/^\d+$/.test(word) ? word : quoteYaml(word))).join(', ');
+  if (words.length > 0) lines.push(`  status: ${words.length === 1 ? statuses : `[${statuses}]`}`);
+  if (contains !== '') lines.push(`  contains: ${quoteYaml(contains)}`);
+  if (caFile.trim() !== '') lines.push(`  ca_file: ${quoteYaml(caFile.trim())}`);
+  return `${lines.join('\n')}\n`;
+}
+
 /** JSON is valid YAML. */
 function quoteYaml(text: string): string {
   const isPlain = /^[a-z_][\w-]*$/i.test(text) && !/^(null|true|false)$/i.test(text);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { receiverSnippet, targetSnippet } from './file-snippets.ts';
+import { checkSnippet, checkUrlOf, receiverSnippet, targetSnippet } from './file-snippets.ts';
 import { credentialsSnippet } from './sender-snippets.ts';
 import { subtractTargets } from './series-sources.ts';
 
@@ -23,6 +23,24 @@ test.each(['web:9100', 'http://web:9100', 'web:9100/', 'http://web:9100/metrics'
     expect(targetSnippet(address, 'node')).toBe('- targets: ["web:9100"]\n  labels:\n    job: node\n');
   },
 );
+
+test.each([
+  ['shop.example', 'https://shop.example'],
+  ['shop.example:443', 'https://shop.example:443'],
+  ['db-7:5432', 'tcp://db-7:5432'],
+  ['web-1:8080/health', 'http://web-1:8080/health'],
+  ['tls://mail:465', 'tls://mail:465'],
+])('the address %s is checked as %s', (address, url) => {
+  expect(checkUrlOf(address)).toBe(url);
+});
+
+test('a check has only the given options, and their texts stay texts', () => {
+  const fields = { url: 'https://a', status: '', contains: '', caFile: '' };
+  expect(checkSnippet(fields)).toBe('- checks: ["https://a"]\n');
+  expect(checkSnippet({ ...fields, status: '200, 401', contains: '"ok": #1', caFile: 'ca.pem ' })).toBe(
+    '- checks: ["https://a"]\n  status: [200, 401]\n  contains: "\\"ok\\": #1"\n  ca_file: "ca.pem"\n',
+  );
+});
 
 test('a further receiver gets a free name and its own secret, and repeats no top-level key', () => {
   expect(receiverSnippet('slack', ['slack', 'slack-2'], false)).toEqual({

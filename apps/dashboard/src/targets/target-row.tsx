@@ -4,6 +4,7 @@ import { labelPairs } from '../alerts/active-alerts.ts';
 import { formatAge, formatValue } from '../format/units.ts';
 import { serverNowMs } from '../live/live-state.ts';
 import { shownName } from '../shell/shown-name.ts';
+import { CertificateExpiry } from './certificate-expiry.tsx';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -18,6 +19,8 @@ export interface Target {
   readonly lastError?: string;
   readonly lastScrape?: string;
   readonly lastScrapeDuration?: number;
+  /** The page sets it for a check, whose health is the result of the check. */
+  readonly check?: { readonly expirySeconds: number | undefined };
 }
 
 const COLOURS = {
@@ -28,7 +31,7 @@ const COLOURS = {
 };
 
 export function TargetRow({ target }: { readonly target: Target }): JSX.Element {
-  const { health = 'dropped', discoveredLabels, labels, agent, lastError } = target;
+  const { health = 'dropped', discoveredLabels, labels, agent, lastError, check } = target;
   const [isOpen, setOpen] = useState(false);
   return (
     <li class="target">
@@ -39,23 +42,27 @@ export function TargetRow({ target }: { readonly target: Target }): JSX.Element 
         {agent !== '' && <bdi> by {shownName(agent)}</bdi>}
       </span>
       {lastError && <p class="target-error">{lastError}</p>}
+      {check?.expirySeconds !== undefined && <CertificateExpiry seconds={check.expirySeconds} />}
       {labels && <LabelList labels={labels} />}
-      <details onToggle={(event) => setOpen(event.currentTarget.open)}>
-        <summary class="muted">Labels before relabelling</summary>
-        {isOpen && <LabelList labels={discoveredLabels} />}
-      </details>
+      {check === undefined && (
+        <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+          <summary class="muted">Labels before relabelling</summary>
+          {isOpen && <LabelList labels={discoveredLabels} />}
+        </details>
+      )}
     </li>
   );
 }
 
 /** As a component, it renders alone when the clock ticks. */
 function Timing({
-  target: { lastScrape = '', lastScrapeDuration },
+  target: { lastScrape = '', lastScrapeDuration, check },
 }: {
   readonly target: Target;
 }): JSX.Element {
   const age = formatAge(Math.max(0, serverNowMs() - Date.parse(lastScrape)));
-  return <>{`scraped ${age} ago in ${formatValue(lastScrapeDuration, 'seconds')}`}</>;
+  const verb = check === undefined ? 'scraped' : 'checked';
+  return <>{`${verb} ${age} ago in ${formatValue(lastScrapeDuration, 'seconds')}`}</>;
 }
 
 function LabelList({ labels }: { readonly labels: Labels }): JSX.Element {

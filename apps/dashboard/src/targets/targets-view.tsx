@@ -1,6 +1,6 @@
-/** The page of the scrape targets of all agents, by job. */
+/** The page of the scrape targets and the checks of all agents, by job. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { AddLink } from '../add/add-link.tsx';
 import { hasWords, labelPairs } from '../alerts/active-alerts.ts';
 import { usePages } from '../alerts/use-pages.tsx';
@@ -13,6 +13,7 @@ import { getJson } from '../live/rest.ts';
 import type { TargetsRoute } from '../route.ts';
 import { FindField } from '../shell/find-field.tsx';
 import { shownName } from '../shell/shown-name.ts';
+import { loadCheckResults, withCheckResults } from './check-results.ts';
 import { TargetRow, type Target } from './target-row.tsx';
 import './targets.css';
 
@@ -34,9 +35,14 @@ const STATES = ['Active', 'Down', 'Dropped'] as const;
 
 export function TargetsView({ route }: { readonly route: TargetsRoute }): JSX.Element {
   const polled = usePolled(PATH, (signal) => getJson<TargetsResponse>(PATH, signal), REFRESH_MS);
+  const checks = usePolled('', loadCheckResults, REFRESH_MS);
   const [state, setState] = useState<(typeof STATES)[number]>('Active');
   const { data, warnings = [] } = polled.value ?? {};
-  const { activeTargets = [], droppedTargets = [], droppedTargetCounts = {} } = data ?? {};
+  const { droppedTargets = [], droppedTargetCounts = {} } = data ?? {};
+  const activeTargets = useMemo(
+    () => (data ? withCheckResults(data.activeTargets, checks.value?.probes ?? new Map()) : []),
+    [data, checks.value],
+  );
   const lists = { Active: activeTargets, Down: activeTargets.filter(isDown), Dropped: droppedTargets };
   const dropped = Object.values(droppedTargetCounts).reduce((sum, count) => sum + count, 0);
   const jobs = byJob(lists[state].filter((target) => matches(target, route.find)));
@@ -57,6 +63,7 @@ export function TargetsView({ route }: { readonly route: TargetsRoute }): JSX.El
         </div>
       </div>
       <QueryNotes polled={polled} warnings={warnings} />
+      {polled.problem === undefined && <QueryNotes polled={checks} warnings={checks.value?.warnings ?? []} />}
       {polled.loading && <p class="muted">Loading …</p>}
       {state === 'Dropped' && dropped > droppedTargets.length && (
         <p class="note note-info">Agents list only the first dropped targets of each job.</p>
@@ -65,6 +72,7 @@ export function TargetsView({ route }: { readonly route: TargetsRoute }): JSX.El
         <p class="note note-info" role="status">
           {activeTargets.length + dropped > 0 ? 'No target matches.' : 'No agent reports targets.'}
           <AddLink what="exporter">Add an exporter</AddLink>
+          <AddLink what="check">Add a check</AddLink>
         </p>
       )}
       {shown.map(([name, targets]) => (

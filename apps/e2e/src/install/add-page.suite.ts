@@ -148,6 +148,19 @@ export function testAddPage({ pageUrl, folder, data, shell }: ListeningSystem): 
     await page.getByRole('heading', { name: 'cart: "eu" 1 of 1 up' }).waitFor();
   });
 
+  test('a pasted check appears with the cause of its failure', async () => {
+    const file = join(data, 'targets.yml');
+    await openSection('Check');
+    await page.getByLabel('URL or address').fill(`${address}/health`);
+    await page.getByLabel('Expected text').fill('"status": <ok>');
+    appendFileSync(file, `${await copy(file)}  labels: { __scrape_interval__: 1s }\n`);
+    await expect.poll(resultText, SOON).toMatch(/1 new check.*health\s+down\s+text not found/s);
+    expect(await accessibilityProblems(page)).toEqual([]);
+    await result().getByRole('link').first().click();
+    await page.getByRole('heading', { name: 'checks 0 of 1 up' }).waitFor();
+    await page.getByText(/checked .* ago in/).waitFor();
+  });
+
   test('a real Prometheus writes with the pasted section', { tags: ['prometheus'] }, async () => {
     await openSection('Prometheus');
     expect(await shell(await copy('A shell on the server'))).toBe('');

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import type { Labels, QueryResult } from '../chart/prometheus-api.ts';
+import { groupProbes, withCheckResults } from './check-results.ts';
+import type { Target } from './target-row.tsx';
+
+const SHOP = { job: 'web', instance: 'https://shop.example' };
+const LISTED: Target = {
+  scrapePool: 'web',
+  agent: 'web-1',
+  discoveredLabels: {},
+  labels: SHOP,
+  health: 'up',
+};
+
+function probesOf(labels: Labels, values: Record<string, number>): ReturnType<typeof groupProbes> {
+  const series = (metric: Labels, value: number): QueryResult['series'][number] => ({
+    metric,
+    values: [[100, String(value)]],
+  });
+  const named = Object.entries(values).map(([name, value]) => series({ __name__: name, ...labels }, value));
+  return groupProbes([series(labels, 90)], named);
+}
+
+test("an agent's check keeps its listed state and cause, and gains its certificate", () => {
+  const check: Target = {
+    ...LISTED,
+    discoveredLabels: { __check__: 'true' },
+    health: 'down',
+    lastError: 'timeout',
+  };
+  const probes = probesOf(SHOP, { probe_success: 1, probe_ssl_earliest_cert_expiry: 2e9 });
+  expect(withCheckResults([check], probes)).toEqual([{ ...check, check: { expirySeconds: 2e9 } }]);
+});
+
+test('a scraped blackbox exporter has the state of its probe, unless the scrape fails', () => {
+  const probes = probesOf(
+    { instance: SHOP.instance, job: 'web' },
+    { probe_success: 0, probe_http_status_code: 503 },
+  );
+  expect(withCheckResults([LISTED], probes)).toMatchObject([
+    { agent: 'web-1', health: 'down', lastError: 'failed with status 503' },
+  ]);
+  const failing: Target = { ...LISTED, health: 'down', lastError: 'refused' };
+  expect(withCheckResults([failing], probes)).toEqual([failing]);
+});
+
+test('a probe that no agent lists is added with the time of its result', () => {
+  const probes = probesOf({ ...SHOP, module: 'v6' }, { probe_success: 1, probe_duration_seconds: 0.2 });
+  expect(withCheckResults([LISTED], probes)).toMatchObject([
+    LISTED,
+    {
+      scrapeUrl: SHOP.instance,
+      health: 'up',
+      lastScrape: '1970-01-01T00:01:30.000Z',
+      lastScrapeDuration: 0.2,
+    },
+  ]);
+});
