@@ -738,6 +738,32 @@ groups:
           description: The check `sources` of the agent's /readyz names the source. Correct the text file or --host-root
             (RINGWATCH_HOST_ROOT), repair or unmount the file system, or turn the source off with
             --disable-source (RINGWATCH_DISABLE_SOURCE).
+  - name: ringwatch-checks
+    interval: 15s
+    limit: 10000
+    rules:
+      - alert: CheckFailing
+        expr: probe_success == 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The check of {{ $labels.instance }} fails
+          description: '{{ if $labels.host_name }}{{ with printf "probe_failure_info{host_name=%q, job=%q, instance=%q}"
+            $labels.host_name $labels.job $labels.instance | query }}Cause: {{ . | first | label "cause" }}.
+            {{ end }}{{ end }}Restore the service, or correct the check. See {{ if $externalURL }}{{
+            $externalURL }}/targets?find={{ $labels.instance | urlquery }}{{ else }}Status → Targets{{ end }}'
+      - alert: CheckCertificateExpiring
+        expr: ((probe_ssl_earliest_cert_expiry - time()) / 86400 or ignoring (severity) (0 * max without (alertname,
+          alertstate, severity) (ALERTS{alertname="CheckCertificateExpiring", alertstate="firing"}) and
+          ignoring (severity) probe_success == 0)) < 14
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of {{ $labels.instance }} {{ if gt $value 0.0 }}expires in {{ printf "%.1f" $value }}
+            days{{ else if lt $value 0.0 }}has expired{{ else }}has expired or expires soon{{ end }}
+          description: Renew the certificate, and reload the server. See {{ if $externalURL }}{{ $externalURL
+            }}/targets?find={{ $labels.instance | urlquery }}{{ else }}Status → Targets{{ end }}
   - name: ringwatch-connection
     interval: 15s
     limit: 1000

@@ -89,11 +89,17 @@ function sectionOf({
   const timing = forMs === 0 ? 'Fires immediately' : `Fires after ${durationOf(forMs)}`;
   const kept = keepFiringForMs === 0 ? '' : `, and keeps firing for ${durationOf(keepFiringForMs)}`;
   const strict = isWarning ? ' Fails `ringwatch health` only with `--strict`.' : '';
+  const description = withoutTemplates(annotations['description'] ?? '');
   return [
     `### ${name}`,
     `\`\`\`promql\n${expression}\n\`\`\``,
-    `${timing}${kept}. Severity \`${labels['severity']}\`.${strict}\n${annotations['description']}`,
+    `${timing}${kept}. Severity \`${labels['severity']}\`.${strict}\n${description}`,
   ].join('\n\n');
+}
+
+/** Replaces each outermost conditional of a template with its `else` text. */
+function withoutTemplates(text: string): string {
+  return text.replaceAll(/\{\{ if .*?(?:\{\{ else \}\}(.*?))?(?:\{\{ end \}\})+/g, '$1');
 }
 
 function durationOf(ms: number): string {

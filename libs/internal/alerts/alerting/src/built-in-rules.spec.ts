@@ -167,6 +167,8 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchAgentSamplesUnsent', { 'agent_problem{kind="samples_unsent"}': step(0, 1) }],
   ['RingwatchAgentSeriesOmitted', { 'agent_problem{kind="series_omitted"}': step(0, 1) }],
   ['RingwatchAgentSourceFailing', { 'agent_problem{kind="source_failing"}': step(0, 1) }],
+  ['CheckFailing', { probe_success: step(1, 0) }],
+  ['CheckCertificateExpiring', { probe_ssl_earliest_cert_expiry: flat(FAULT + 14 * 86_400) }],
   ['RingwatchRedisUnreachable', { [storage('up')]: step(1, 0) }],
   ['RingwatchRedisUnreachable', { [connection('redis_config')]: step(1, 0) }],
   ['RingwatchConsulUnreachable', { [connection('consul')]: step(1, 0) }],
@@ -302,6 +304,7 @@ const NORMAL: readonly (readonly [event: string, change: Scenario])[] = [
   ['the end of a demo', { 'up{job="ringwatch",instance="demo-1",synthetic="true"}': step(1, 0) }],
   ['one failed poll of a discovery', { agent_discovery_problems: pulse(0, 1, MINUTE) }],
   ['a restart of an exporter', { [TARGET]: pulse(1, 0, 45) }],
+  ['a restart of a checked server', { probe_success: pulse(1, 0, 45) }],
   ['one failed evaluation', failingRule('error', MINUTE)],
   ['one stall of the evaluator', { ringwatch_rule_evaluations_missed_total: step(0, 30) }],
   ['a notification that is retried', { [RECEIVER]: pulse(0, 1, 30) }],
@@ -423,7 +426,14 @@ describe('the subject of an alert', () => {
 describe('the built-in rules', () => {
   test('only the rules about hosts have names that a published rule could have', () => {
     const names = RULES.map(({ name }) => name).filter((name) => !name.startsWith('Ringwatch'));
-    expect(names).toEqual(['HostOffline', 'HostDiskNearlyFull', 'HostDiskFullWithinADay', 'HostMemoryLow']);
+    expect(names).toEqual([
+      'HostOffline',
+      'HostDiskNearlyFull',
+      'HostDiskFullWithinADay',
+      'HostMemoryLow',
+      'CheckFailing',
+      'CheckCertificateExpiring',
+    ]);
   });
 
   test.each(FAULTS)('%s alone fires on its fault (%#)', async (name, change) => {

@@ -16,6 +16,7 @@
  */
 import { AGENTS } from './built-in/agents.ts';
 import { ALERTING } from './built-in/alerting.ts';
+import { CHECKS } from './built-in/checks.ts';
 import { CLUSTER } from './built-in/cluster.ts';
 import { CONFIGURATION } from './built-in/configuration.ts';
 import { CONNECTION } from './built-in/connection.ts';
@@ -79,6 +80,7 @@ export const BUILT_IN_RULES: readonly Rule[] = [
   ...groupOf('ringwatch-host-failures', FAILURES, { intervalMs: 30 * SECOND, isolation: 'hosts' }),
   ...groupOf('ringwatch-host-limits', LIMITS, { intervalMs: MINUTE, isolation: 'hosts' }),
   ...groupOf('ringwatch-agents', AGENTS, { intervalMs: 30 * SECOND, isolation: 'hosts' }),
+  ...groupOf('ringwatch-checks', CHECKS, { isolation: 'hosts' }),
   ...groupOf('ringwatch-connection', CONNECTION),
   ...groupOf('ringwatch-performance', PERFORMANCE),
   ...groupOf('ringwatch-senders', SENDERS),
@@ -98,10 +100,9 @@ export function builtInRule(key: string): Rule | undefined {
 }
 
 const HOST_TRAITS: ReadonlyMap<string, HostTraits> = new Map(
-  [...HOSTS, ...HOST_RESOURCES, ...FAILURES, ...LIMITS, ...AGENTS, ...ALIASES].map(({ name, host = {} }) => [
-    name,
-    host,
-  ]),
+  [...HOSTS, ...HOST_RESOURCES, ...FAILURES, ...LIMITS, ...AGENTS, ...CHECKS, ...ALIASES].map(
+    ({ name, host = {} }) => [name, host],
+  ),
 );
 
 /** Undefined for a user's rule. An edited built-in rule keeps its traits while it keeps its isolation. */

@@ -17,7 +17,7 @@ import {
 import { INSTANCE, MINUTE, PERCENT, SECOND, type Definition } from './definition.ts';
 import { WHILE_UNWRITABLE } from './file-systems.ts';
 
-/** The only rule whose `ALERTS` series the built-in rules read. */
+/** A built-in rule reads only the `ALERTS` series of this rule, and its own. */
 export const HOST_OFFLINE = 'HostOffline';
 
 /** Synthetic hosts stop reporting when a demo ends. */

@@ -203,8 +203,9 @@ export class LeaderTerm {
   #isolate(rule: Rule): Pick<RuleQuery, 'isolation' | 'alertDigests'> {
     const { isolation } = rule;
     if (isolation === undefined || !readsAlerts(rule)) return { isolation };
-    const alerts = this.store.read(HOST_OFFLINE)?.alerts.values() ?? [];
-    const active = [...alerts].filter((alert) => stateOf(alert) !== 'resolved');
+    const keys = [...new Set([HOST_OFFLINE, rule.key])];
+    const alerts = keys.flatMap((key) => [...(this.store.read(key)?.alerts.values() ?? [])]);
+    const active = alerts.filter((alert) => stateOf(alert) !== 'resolved');
     return { isolation, alertDigests: active.map((alert) => digestAlert(ownLabelsOf(alert))) };
   }
 
