@@ -16,6 +16,7 @@ import { Argument, InvalidArgumentError, Option, type Command } from 'commander'
 import { LOCAL_BROKERS } from '../broker-flag.ts';
 import type { CommandContext } from '../command-context.ts';
 import { appendTo, gatewayOption } from '../query/gateway-flag.ts';
+import { resolveRuleName } from '../rules/stored-rules.ts';
 import { applyFolder, type ApplyFlags } from './apply-folder.ts';
 import { formatStatus, type Outcome } from './config-output.ts';
 import {
@@ -70,7 +71,9 @@ export function addConfigCommands(program: Command, context: CommandContext): vo
     return command.action(async () => {
       const flags = command.optsWithGlobals<Flags>();
       const api = await ConfigApi.connect(flags);
-      const outcome = await handler(api, command.processedArgs.flat() as [string], flags);
+      const args = command.processedArgs.flat() as [string];
+      if (/<family\/key>|<target>/.test(usage)) args[0] = await resolveRuleName(args[0], flags);
+      const outcome = await handler(api, args, flags);
       if (outcome) await finish(api, outcome, flags, print);
     });
   };

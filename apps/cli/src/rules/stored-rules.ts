@@ -18,6 +18,15 @@ type RuleWrite = Omit<StoredRule, 'version'>;
 
 const FAMILY = 'config/alert-rules';
 
+/** Turns `alert-rules/NAME` into `alert-rules/KEY` if the name cannot be a key. Any other argument stays. */
+export async function resolveRuleName(argument: string, flags: ConfigSyncFlags): Promise<string> {
+  const [, name] = /^alert-rules\/(.*[^\w./-].*)$/.exec(argument) ?? [];
+  if (name === undefined) return argument;
+  const stored = await StoredRules.read(flags);
+  const isKnown = stored.list().some((rule) => isSameName(rule.name, name));
+  return isKnown ? `alert-rules/${stored.get(name).key}` : argument;
+}
+
 export class StoredRules {
   readonly #byKey: ReadonlyMap<string, StoredRule>;
 

@@ -5,6 +5,7 @@ import { exchange, request } from '../json-request.ts';
 import type { Launched } from '../launcher.ts';
 import { accessibilityProblems } from '../page/accessibility.ts';
 import { legendOf } from '../page/chart-legend.ts';
+import { machineSeries, STRAINED } from '../prometheus/machine-series.ts';
 import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { openContext, sharedSystem } from './default-system.ts';
 
@@ -162,6 +163,35 @@ test('a threshold on a measure covers agents and node exporters, and reopens as 
   await dialog().getByLabel('Name').fill(name);
   await saveThreshold('90');
   await dialog().getByRole('alert').getByText('already exists').waitFor();
+});
+
+test('each measure has the value of a node exporter, in its unit', { tags: ['full'] }, async () => {
+  const timesMs = Array.from({ length: 20 }, (_, i) => Date.now() - (19 - i) * 15_000);
+  const series = machineSeries(STRAINED).map(({ labels, valueAt }) => ({
+    labels: { ...labels, job: 'node', instance: 'hot.example:9100' },
+    timesMs,
+    values: timesMs.map((timeMs) => valueAt(timeMs, 0)),
+  }));
+  await remoteWrite(system.broker, encodeWriteRequest(series));
+  await page.goto(`${system.url}alerts`);
+  await press('New rule');
+  await choose('Hosts', 'Listed hosts');
+  await dialog().getByLabel('Hosts, separated by commas').fill('hot.example');
+  const values = {
+    'CPU busy': / 100 %/,
+    'Memory used': / 95 %/,
+    'Memory available': /\d (?:[KMG]i)?B\./,
+    'Disk space used': / 96 %/,
+    'Disk space available': /\d (?:[KMG]i)?B\./,
+    'Disk I/O': / (?:400|3\d\d) B\/s/,
+    Network: / (?:200|1\d\d) B\/s/,
+    'Load (1 min)': / at 2/,
+    Uptime: / 3[.\d]* d/,
+  };
+  for (const [title, value] of Object.entries(values)) {
+    await choose('Measure', title);
+    expect(await dialog().getByText(`${title} is now`).textContent()).toMatch(value);
+  }
 });
 
 test('a held alert says that its data is missing', async () => {

@@ -128,6 +128,7 @@ test('the commands accept and show names in any language', async () => {
   expect(silenced).toContain('it matches 1 of');
   await cli('silence', 'expire', /silence (\S+)/.exec(silenced)?.[1] ?? '', '--gateway', system.url);
   expect(await cli('rules', 'disable', '负载过高', 'rule')).toBe('disabled rule (负载过高)\n');
+  expect(await cli('config', 'get', 'alert-rules/负载过高')).toContain('vector(0)');
   expect(await cli('rules', 'enable', '负载过高')).toBe('enabled rule (负载过高)\n');
   await expect(cli('rules', 'disable', '内存不足')).rejects.toThrow('rule.2 (group 主机), rule.3');
   expect(await cli('rules', 'delete', 'Mémoire faible'.normalize('NFD'))).toContain('deleted M_moire_faible');
