@@ -2,6 +2,7 @@
  * Measures the agent with every source on, and node exporter with its default collectors, at the same time.
  * The agent reports once a second to a real broker, and node exporter is scraped once a second with gzip, as
  * Prometheus does. Both read the same text file of 100 series.
+ * {@link compareWithRelease} measures the agents of two releases instead.
  */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,6 +17,10 @@ import { cpuMsOf, memoryOf } from '../src/process-usage.ts';
 const INTERVAL_MS = 1_000;
 const WARM_UP_SECONDS = 15;
 const MEASURED_SECONDS = 40;
+/** The agent's second choice of series, after a minute, includes those that need a rate. */
+const SETTLING_SECONDS = 65;
+/** A multiple of the period of the slow sources. */
+const COMPARED_SECONDS = 30;
 
 export interface Footprint {
   /** Percent of one core. */
@@ -37,11 +42,7 @@ export async function measureFootprints(): Promise<Footprints> {
   const exporter = await startNodeExporter({ args: [`--collector.textfile.directory=${folder}`] });
   if (exporter.reason !== undefined) throw new Error(exporter.reason);
   const start = (app: string, ...flags: string[]): Promise<ChildApp> =>
-    ChildApp.start({
-      main: appMain(app),
-      under: ['env', 'MALLOC_ARENA_MAX=2'], // As in the launcher and the images.
-      args: ['--http-port', '0', '--data-dir', join(folder, app), ...flags],
-    });
+    startApp(appMain(app), join(folder, app), flags);
   try {
     const broker = await start('broker', '--grpc-port', '0');
     const agent = await start(
@@ -62,12 +63,58 @@ export async function measureFootprints(): Promise<Footprints> {
       rss: peaks[i] as number,
     })) as [Omit<Footprint, 'series'>, Omit<Footprint, 'series'>];
     return {
-      agent: { ...own, series: await storedSeries(broker) },
+      agent: { ...own, series: await storedSeries(broker, 'bench') },
       exporter: { ...other, series, version: exporter.version },
     };
   } finally {
     await Promise.all([stopAll(), exporter.stop()]);
   }
+}
+
+/**
+ * Runs this agent and that of another release side by side, with their default sources and one broker.
+ * @param release the folder of a built checkout.
+ */
+export async function compareWithRelease(
+  release: string,
+): Promise<Record<'agent' | 'release' | 'ratio', Footprint>> {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-footprint-'));
+  try {
+    const broker = await startApp(appMain('broker'), join(folder, 'broker'), ['--grpc-port', '0']);
+    const measure = async (hostId: string, main: string): Promise<Footprint> => {
+      const flags = ['--brokers', broker.grpc, '--host-id', hostId];
+      const { pid } = await startApp(main, join(folder, hostId), flags);
+      await sleep(SETTLING_SECONDS * 1_000);
+      return { ...(await measureProcess(pid)), series: await storedSeries(broker, hostId) };
+    };
+    const [own, other] = await Promise.all([
+      measure('agent', appMain('agent')),
+      measure('release', join(release, 'apps/agent/bundle/main.js')),
+    ]);
+    const ratio = { cpu: own.cpu / other.cpu, rss: own.rss / other.rss, series: own.series / other.series };
+    return { agent: own, release: other, ratio };
+  } finally {
+    await stopAll();
+  }
+}
+
+async function measureProcess(pid: number): Promise<Omit<Footprint, 'series'>> {
+  const fromMs = performance.now();
+  const usedMs = cpuMsOf(pid);
+  let rss = 0;
+  for (let second = 0; second < COMPARED_SECONDS; second++) {
+    await sleep(1_000);
+    rss = Math.max(rss, memoryOf(pid).rss);
+  }
+  return { cpu: ((cpuMsOf(pid) - usedMs) / (performance.now() - fromMs)) * 100, rss };
+}
+
+function startApp(main: string, dataDir: string, flags: readonly string[]): Promise<ChildApp> {
+  return ChildApp.start({
+    main,
+    under: ['env', 'MALLOC_ARENA_MAX=2'], // As in the launcher and the images.
+    args: ['--http-port', '0', '--data-dir', dataDir, ...flags],
+  });
 }
 
 /** Returns the number of series in the last scrape, and the peak RSS of each process. */
@@ -88,10 +135,10 @@ async function scrapeFor(
   return { series, peaks };
 }
 
-async function storedSeries(broker: ChildApp): Promise<number> {
+async function storedSeries(broker: ChildApp, hostId: string): Promise<number> {
   const queries = new BrokerQueries({ brokers: [broker.grpc] });
   try {
-    const { schemas } = await queries.getLatest({ hostIds: ['bench'], metrics: [], after: '', limit: 1 });
+    const { schemas } = await queries.getLatest({ hostIds: [hostId], metrics: [], after: '', limit: 1 });
     return schemas[0]?.keys.length ?? 0;
   } finally {
     queries.close();

@@ -1,6 +1,6 @@
 /**
  * The footprint of `ringwatch start`, with its defaults and with `--single`. The argument `agent` compares
- * the agent with node exporter instead.
+ * the agent with node exporter instead, or with the agent of the built checkout in `--release`.
  *
  * 1. Each system has a new folder, this machine as its only host, and the built-in rules. All its processes
  *    count, including the launcher. Both run on this Node, without a compile cache.
@@ -8,7 +8,7 @@
  * 3. The systems start one after another, and then idle side by side. Idle CPU is that of each system's
  *    second minute, and memory is the mean of that minute.
  *
- * usage: npm run bench -- memory [agent] [--rounds N]
+ * usage: npm run bench -- memory [agent [--release ABSOLUTE_PATH]] [--rounds N]
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,7 +24,7 @@ import { freePortBase } from '../src/launcher.ts';
 import { anonymousMibOf, cpuSecondsOf, descendantsOf } from '../src/process-usage.ts';
 import { ROOT } from '../src/system.ts';
 import { until } from '../src/until.ts';
-import { measureFootprints } from './agent-footprint.ts';
+import { compareWithRelease, measureFootprints } from './agent-footprint.ts';
 
 const MINUTE_MS = 60_000;
 const MEMORY_SAMPLES = 12;
@@ -46,7 +46,7 @@ interface Started {
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
-  options: { rounds: { type: 'string', default: '3' } },
+  options: { rounds: { type: 'string', default: '3' }, release: { type: 'string' } },
 });
 const scratch = mkdtempSync(join(tmpdir(), 'ringwatch-memory-bench-'));
 
@@ -118,14 +118,18 @@ async function measureSystems(): Promise<Record<string, Footprint>> {
   return footprints;
 }
 
+function measure(): Promise<object> {
+  if (positionals[0] !== 'agent') return measureSystems();
+  return flags.release === undefined ? measureFootprints() : compareWithRelease(flags.release);
+}
+
 try {
-  const measure = positionals[0] === 'agent' ? measureFootprints : measureSystems;
   const rounds: Record<string, object>[] = [];
   while (rounds.length < Number(flags.rounds)) rounds.push({ ...(await measure()) });
   for (const subject of Object.keys(rounds[0] ?? {})) {
     for (const [figure, unit] of Object.entries(UNITS)) {
       const values = rounds.flatMap((round) => (round[subject] as Record<string, number>)[figure] ?? []);
-      if (values.length > 0) print(`${subject}, ${figure}`, values, unit);
+      if (values.length > 0) print(`${subject}, ${figure}`, values, subject === 'ratio' ? 'times' : unit);
     }
   }
 } finally {
