@@ -50,6 +50,7 @@ Environment=${quote(`PATH=${dirname(program[0])}:${SYSTEM_PATH}`)}
 User=${uid}
 UMask=0077
 LimitNOFILE=65536
+IOAccounting=yes
 NoNewPrivileges=true
 ProtectSystem=full
 ReadWritePaths=${quote(data)}

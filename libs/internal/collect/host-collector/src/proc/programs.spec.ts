@@ -60,10 +60,10 @@ function startMachine(): (processes: Record<number, Process>, afterMs?: number) 
 const listKeys = (values: object, part: string): string[] =>
   Object.keys(values).filter((key) => key.includes(part));
 
-test('an idle machine reports only its five largest programs', async () => {
+test('an idle machine reports only its four largest programs', async () => {
   const read = startMachine();
   await read({});
-  expect(Object.keys(await read({}))).toHaveLength(5 * 4);
+  expect(Object.keys(await read({}))).toHaveLength(4 * 4);
 });
 
 test('processes are summed by script and user, and unreadable I/O has no series', async () => {

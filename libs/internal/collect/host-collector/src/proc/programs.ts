@@ -17,7 +17,7 @@ import { seriesKeyOf } from './series-keys.ts';
 import type { UserNames } from './user-names.ts';
 
 /** The number of programs that an idle machine reports. */
-const LARGEST_PROGRAMS = 5;
+const LARGEST_PROGRAMS = 4;
 /** A Java class path can precede the main class. */
 const COMMAND_LINE_BYTES_MAX = 64 * 1024;
 /** Maximum exited ancestors through which the I/O of an exited process is followed. */

@@ -49,9 +49,9 @@ function startMachine(options: SlowSourceOptions = {}) {
   return { read, logger };
 }
 
-test('an idle machine has details for its four largest cgroups, unless they are turned off', async () => {
+test('an idle machine has details for its three largest cgroups, unless they are turned off', async () => {
   const details = /_info|_per_second/;
-  expect(Object.keys(await startMachine().read({}, details))).toHaveLength(4 * 3);
+  expect(Object.keys(await startMachine().read({}, details))).toHaveLength(3 * 3);
   expect(await startMachine({ disabledSources: ['cgroup-details'] }).read({}, details)).toEqual({});
 });
 

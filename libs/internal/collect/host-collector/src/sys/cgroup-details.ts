@@ -19,7 +19,7 @@ import { ifPresent, readOnThread, readText } from '../read-text.ts';
 import { countedDevices, type CountedDevices } from './block-devices.ts';
 
 /** The number of cgroups that have details on an idle machine. */
-const LARGEST_CGROUPS = 4;
+const LARGEST_CGROUPS = 3;
 /** The longest time for which a user and a name are reused. */
 export const DESCRIPTION_AGE_MAX_MS = 300_000;
 /** Maximum cgroups whose user and name are looked up in one reading. */
