@@ -12,7 +12,7 @@ import { WrappedName } from '../shell/wrapped-name.tsx';
 import { ChartActions } from './chart-actions.tsx';
 import { ChartAlerts } from './chart-alerts.tsx';
 import { ChartTable } from './chart-table.tsx';
-import { enlarge } from './chart-time.ts';
+import { enlarge, keepTime, keptTime } from './chart-time.ts';
 import { ComparisonNote } from './comparison-note.tsx';
 import { pointAt, pointsWithin, type Column } from './columns.ts';
 import { Legend } from './legend.tsx';
@@ -125,7 +125,19 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
   );
 }
 
-/** The instant that the legend shows, unless it is the end of the range. */
+/** The instant that the legend shows, unless it is the end of the range. A kept time can be released. */
 function LegendTime({ time, from }: { readonly time: number; readonly from: number }): JSX.Element {
-  return <time class="cursor-time">{formatTimeAmong(time, from, nowMs.value / 1000)}</time>;
+  const text = formatTimeAmong(time, from, nowMs.value / 1000);
+  if (time !== keptTime.value) return <time class="cursor-time">{text}</time>;
+  return (
+    <button
+      type="button"
+      class="cursor-time kept-time"
+      aria-label={`${text}: show the latest values`}
+      title="Show the latest values"
+      onClick={() => keepTime(undefined)}
+    >
+      <time>{text}</time> ×
+    </button>
+  );
 }

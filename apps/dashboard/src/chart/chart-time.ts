@@ -65,6 +65,7 @@ export function stepTime({ start, end }: TimeSpan, direction: 'earlier' | 'later
 
 /** Returns to live data. */
 export function follow(): void {
+  if (keptTime.peek() !== undefined) keepTime(undefined);
   if (frozen.peek() !== undefined) navigate({ ...route.peek(), frozen: undefined });
 }
 

@@ -75,10 +75,7 @@ export function Plot({ shape, points, span, alerts, height: fixed }: PlotProps):
         if (drawing.span.end > drawnUntil()) paintFuture(chart, presentSeconds(), colours);
       },
       onSelect: freeze,
-      onDoubleClick: () => {
-        keepTime(undefined);
-        follow();
-      },
+      onDoubleClick: follow,
     };
     drawing.chart = new uPlot(chartOptions(shape, colours, { width, height }, hooks), [[]], element.current);
     selectByTouch(drawing.chart);

@@ -147,13 +147,25 @@ test('the table follows the cursor, and a click or the keyboard keeps a time', a
   await page.mouse.move(0, 0);
   await page.reload();
   await expect.poll(() => firstName(page), WAIT).toBe('cc1plus');
-  await page.getByRole('button', { name: 'Latest' }).press('Enter');
+  await page.getByRole('button', { name: 'Latest', exact: true }).press('Enter');
   await expect.poll(() => firstName(page), WAIT).toBe('postgres');
   const slider = page.getByRole('slider', { name: 'Time of the table' });
   await slider.press('Home');
   await slider.press('ArrowRight');
   await expect.poll(() => new URL(page.url()).searchParams.get('at'), WAIT).toBe(String(end - 290));
   expect(await firstName(page)).toBe('cc1plus');
+});
+
+test('a page without the table releases a kept time in the title of a chart', async () => {
+  await open('ill-exporter');
+  const failed = chart('Failed units');
+  await expect.poll(() => legendOf(failed), WAIT).toEqual({ 'backup.service': '1' });
+  await chart('CPU busy').locator('.u-over').click(EARLY);
+  await page.mouse.move(0, 0);
+  await expect.poll(() => legendOf(failed), WAIT).toEqual({ 'backup.service': '–' });
+  expect(await accessibilityProblems(page)).toEqual([]);
+  await failed.getByRole('button', { name: /show the latest values/ }).click();
+  await expect.poll(() => legendOf(failed), WAIT).toEqual({ 'backup.service': '1' });
 });
 
 test('a tap keeps a time, and the table fits a phone', async () => {
@@ -165,7 +177,7 @@ test('a tap keeps a time, and the table fits a phone', async () => {
   await expect.poll(() => firstName(phone), WAIT).toBe('postgres');
   await phone.getByRole('region', { name: 'CPU', exact: true }).locator('.u-over').tap(EARLY);
   await expect.poll(() => firstName(phone), WAIT).toBe('cc1plus');
-  await phone.getByRole('button', { name: 'Latest' }).tap();
+  await phone.getByRole('button', { name: 'Latest', exact: true }).tap();
   await expect.poll(() => firstName(phone), WAIT).toBe('postgres');
   expect(await accessibilityProblems(phone)).toEqual([]);
 });
