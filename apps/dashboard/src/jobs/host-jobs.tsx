@@ -125,7 +125,8 @@ async function loadSummary(
   const [profile, instances, up, total] = await Promise.all([
     discoverJob(job, lister, matchers),
     lister.labelValues('instance', [toSelector(own)]),
-    valueOf(`sum(up{${own.join(', ')}})`),
+    // The `up` of a check is 1 even if the check fails.
+    valueOf(`sum(probe_success{${own.join(', ')}} or up{${own.join(', ')}})`),
     valueOf(`count(up{${own.join(', ')}})`),
   ]);
   const figures = await Promise.all(

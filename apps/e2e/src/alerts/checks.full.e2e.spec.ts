@@ -123,6 +123,11 @@ test(
     await page.getByRole('heading', { name: 'blackbox 0 of 2 up' }).waitFor();
     expect(await accessibilityProblems(page)).toEqual([]);
     expect((await page.content()) + messages.join() + system.output()).not.toContain('s3cret');
+    await page.getByRole('link', { name: 'Dashboard of checks' }).click();
+    const states = page.getByRole('article', { name: 'Instances' }).getByRole('cell', { name: 'down' });
+    await expect.poll(() => states.count(), WAIT).toBe(2);
+    await page.goto(`${system.url}hosts/${hostname()}`);
+    await page.getByText('0 of 2 up').first().waitFor();
 
     await shop.restart();
     secure.present(authority.issue(90));

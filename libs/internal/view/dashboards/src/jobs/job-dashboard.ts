@@ -130,7 +130,7 @@ function targetsRow({ metrics, requests }: JobProfile): Row {
   const columnOf = (name: string, column: Omit<Column, 'expr'>, prefix = ''): Column[] =>
     metrics.has(name) ? [{ ...column, expr: `${prefix}min by (instance) (${QUERIES.select(name)})` }] : [];
   const columns = [
-    ...columnOf('up', { title: 'State', style: STATE }),
+    ...(metrics.has('up') ? [stateColumn(metrics)] : []),
     ...requests.slice(0, 1).flatMap((first) => QUERIES.figures(first, BY_INSTANCE)),
     ...columnOf('process_start_time_seconds', { title: 'Uptime', unit: 's' }, 'time() - '),
     ...columnOf('scrape_duration_seconds', { title: 'Scrape time', unit: 's' }),
@@ -141,6 +141,13 @@ function targetsRow({ metrics, requests }: JobProfile): Row {
     field: metrics.has('up') ? 'State' : 'Instance',
   });
   return { title: 'Targets', panels: placeLines([[HEIGHT.table, [targets]]]) };
+}
+
+/** The `up` of a check is 1 even if the check fails. */
+function stateColumn(metrics: JobProfile['metrics']): Column {
+  const names = metrics.has('probe_success') ? ['probe_success', 'up'] : ['up'];
+  const state = names.map((name) => QUERIES.select(name)).join(' or ');
+  return { title: 'State', style: STATE, expr: `min by (instance) (${state})` };
 }
 
 function processRow({ metrics }: JobProfile): Row {
