@@ -11,6 +11,7 @@ import {
   type Severity,
 } from '@ringwatch/health';
 import { isLoopback, isWildcard, parseHostPort } from '@ringwatch/kernel/internal/address';
+import { readLastStart } from '@ringwatch/launcher';
 import { BrokerApi, isThisMachine, type GlobalFlags, type Status } from '@ringwatch/operator-client';
 
 const PROBE_MS = 3_000;
@@ -20,6 +21,8 @@ const REMOTE_PROBE_MS = 1_000;
 export interface EvidenceFlags extends GlobalFlags {
   readonly gateway?: string;
   readonly configSync?: string;
+  /** The data folder of the system, if the command has found it. */
+  readonly data?: string;
 }
 
 interface QueriedBroker extends BrokerEvidence {
@@ -48,7 +51,8 @@ export async function collectEvidence(
   // A broker of an older release omits these fields.
   const { problems = [], warnings = [] } = status;
   const alerts = [...parseAlerts(problems, 'problem'), ...parseAlerts(warnings, 'warning')];
-  return { ...views, brokers, gateways, configSyncs, alerts };
+  const forgottenFlags = flags.data === undefined ? undefined : readLastStart(flags.data)?.forgotten;
+  return { ...views, brokers, gateways, configSyncs, alerts, forgottenFlags };
 }
 
 /** The other views matter even if the first shows no fault: a link between two of them may be cut. */

@@ -158,6 +158,18 @@ export const CHECKS: readonly Check[] = [
     },
   },
   {
+    id: 'receivers-omitted',
+    severity: 'warning',
+    title: 'receivers omitted',
+    advice: 'Start with the flag and --save, or with --unset and its name.',
+    find: ({ forgottenFlags }) =>
+      forgottenFlags?.map(
+        (name) =>
+          `an earlier start had --${name}, whose receivers get no alerts now; start with that flag and ` +
+          `--save, or with --unset ${name}`,
+      ),
+  },
+  {
     id: 'embedded-lost',
     severity: 'warning',
     title: 'documents missing',

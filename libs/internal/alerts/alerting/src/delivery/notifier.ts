@@ -211,7 +211,8 @@ export function noReceiver(wanted: string, receivers: readonly Receiver[]): Faul
   const names = receivers.map(({ name }) => JSON.stringify(name)).join(', ');
   const problem =
     names === ''
-      ? 'the broker that evaluates rules has no receivers; start every broker with --receivers FILE'
+      ? 'the broker that evaluates rules has no receivers; start every broker with --receivers FILE. ' +
+        'With "ringwatch start", edit receivers.yml in the data folder'
       : `no receiver is named ${JSON.stringify(wanted)}; use one of ${names}`;
   return new Fault('not_found', `cannot send a test message: ${problem}`, { reason: 'receiver_unknown' });
 }
