@@ -12,6 +12,7 @@ import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
 import {
   announce,
   awaitLeaders,
+  checkRestore,
   checkServers,
   createWatchedFiles,
   describeConversion,
@@ -75,9 +76,8 @@ export async function launch(invocation: Invocation): Promise<void> {
     console.error('ringwatch: start ignores RINGWATCH_CONFIG, because a file configures a single process');
   for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
   await requireFiles(given);
-  const outages = await checkServers(given, process.env).catch((error: Error) =>
-    fail(EXIT.unavailable, error.message),
-  );
+  const checkFolder = async () => [...checkRestore(given), ...(await checkServers(given, process.env))];
+  const outages = await checkFolder().catch((error: Error) => fail(EXIT.unavailable, error.message));
   const forgotten = describeForgotten(given);
   const conversion = describeConversion(given.data, given.services);
   const before = readListenRecord(given.data);

@@ -1,14 +1,17 @@
 /** One data folder on Redis and Consul, through a forgotten flag, outages and a second system. */
 // @module-tag redis
 // @module-tag consul
+import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startConsul, startRedis, type Server } from '../../../../tools/services/index.mjs';
 import { OperatorShell } from './operator-shell.ts';
 
 const SOON = { timeout: 60_000, interval: 500 };
+const FULL = { tags: ['full'], timeout: 180_000 };
 const root = mkdtempSync(join(tmpdir(), 'ringwatch-second-day-'));
 const data = join(root, 'first', '.ringwatch');
 const outcome = (code: number | undefined, text: string) => ({ code, output: expect.stringContaining(text) });
@@ -113,4 +116,35 @@ test('two systems that already share a database get a warning', async () => {
     .toMatchObject({
       output: expect.stringContaining('writes the same Redis database'),
     });
+});
+
+test('a restore that has failed must be repeated, and replaces the server in Consul', FULL, async () => {
+  await Promise.all([shell.stop(), other.stop()]);
+  const own = await OperatorShell.open(join(root, 'third'));
+  const ownConsul = (await startConsul()) as Server;
+  onTestFinished(() => own.stop().then(() => ownConsul.stop()));
+  const readCluster = async () => (await fetch(`${ownConsul.url}/v1/kv/ringwatch/founding?raw`)).text();
+  const ports = `--port-base=${own.portBase}`;
+  await own.start('--single', `--consul=${ownConsul.url}`, '--webhook-url=http://127.0.0.1:9/', ports);
+  await own.stop();
+  await own.start(`--consul=${ownConsul.url}`, ports, '--save');
+  expect(await own.run('health')).toMatchObject(outcome(0, 'an earlier start had --webhook-url'));
+  await own.addReports(3);
+  expect(await own.run('store', 'backup', 'whole', '--server-files')).toMatchObject({ code: 0 });
+  await expect.poll(readCluster, SOON).toContain('clusterId');
+  const former = await readCluster();
+  await own.stop();
+  rmSync(join(own.folder, '.ringwatch'), { recursive: true });
+
+  const occupant = createServer().listen(own.portBase, '127.0.0.1');
+  await once(occupant, 'listening');
+  const restore = () => own.run('store', 'restore', 'whole', '--server-files');
+  expect(await restore()).toMatchObject(outcome(69, 'To finish, run'));
+  occupant.close();
+  expect(await own.start()).toMatchObject(outcome(69, 'the restore is unfinished'));
+  expect(await restore()).toMatchObject({ code: 0 });
+  expect(await own.start()).toMatchObject(outcome(undefined, 'in one process'));
+  expect(await own.countReports()).toMatchObject({ count: 3 });
+  await expect.poll(readCluster, SOON).toContain('clusterId');
+  expect(await readCluster()).not.toBe(former);
 });

@@ -1,6 +1,6 @@
 /** `ringwatch store restore`: opens a plain or an incremental backup, and restores it where the flags say. */
 import { quoteShell } from '@ringwatch/kernel/internal/text';
-import type { BrokerApi } from '@ringwatch/operator-client';
+import { readUnfinishedRestore, type BrokerApi } from '@ringwatch/operator-client';
 import { openBackup, partsIn } from './backup/backup-folder.ts';
 import {
   restoreParts,
@@ -43,7 +43,8 @@ export async function restoreFrom(
   target: RestoreTarget,
   request: RestoreRequest,
 ): Promise<RestoreResult> {
-  if (target.kind === 'folder') await requireFreshFolder(target.data);
+  if (target.kind === 'folder' && readUnfinishedRestore(target.data) === undefined)
+    await requireFreshFolder(target.data);
   return withBackup(destination, request, (opened) => {
     const restore = (broker: BrokerApi, sameRedis = request.sameRedis): Promise<Restored> =>
       opened.restore(broker, { ...request, sameRedis, send: (pages) => send(broker, pages, request.rate) });
@@ -88,7 +89,7 @@ function formatResumeCommand(
   data: string,
   { adopt }: RestoreRequest,
 ): string {
-  const words = [destination, '--data', data, '--same-redis'];
+  const words = [destination, '--data', data, '--server-files'];
   if (id !== undefined) words.push('--id', id);
   if (adopt === true) words.push('--adopt');
   return `ringwatch store restore ${words.map(quoteShell).join(' ')}`;

@@ -6,7 +6,7 @@ export {
   migrationRefusal,
   readsEmbedded,
 } from './folder/data-folder.ts';
-export { describeForgotten } from './folder/last-start.ts';
+export { describeForgotten, readLastStart } from './folder/last-start.ts';
 export { recordStart } from './folder/record-start.ts';
 export {
   findDistrust,
@@ -15,6 +15,7 @@ export {
   type RunningRecord,
 } from './folder/running-record.ts';
 export { recordSingle } from './folder/single-marker.ts';
+export { checkRestore } from './folder/unfinished-restore.ts';
 export { createWatchedFiles, receiversFileIn, targetsFileIn } from './folder/watched-files.ts';
 export { readListenRecord } from './listen/listen-record.ts';
 export { getJson, type GetJson } from './local-json.ts';

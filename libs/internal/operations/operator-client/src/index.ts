@@ -60,3 +60,4 @@ export {
 export { shortId } from './text/short-id.ts';
 export { asLines, dataForOutput, escapeWrites, tableCell } from './text/terminal.ts';
 export { unixSeconds } from './text/unix-seconds.ts';
+export { markRestoreFinished, markRestoreUnfinished, readUnfinishedRestore } from './restore-marker.ts';

@@ -5,7 +5,14 @@
 import { resolve } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
 import { quoteShell } from '@ringwatch/kernel/internal/text';
-import { EXIT, Failure, type BrokerApi } from '@ringwatch/operator-client';
+import {
+  EXIT,
+  Failure,
+  markRestoreFinished,
+  markRestoreUnfinished,
+  readUnfinishedRestore,
+  type BrokerApi,
+} from '@ringwatch/operator-client';
 import { readWholePart } from '../backup/part-files.ts';
 import type { Restored, RestoreSource } from '../backup/restore-backup.ts';
 import { withLaunchedServer } from './launched-server.ts';
@@ -13,11 +20,11 @@ import { decodeServer, SERVER_CONTENTS, type ServerLayout } from './server-part.
 import { writeServer } from './write-server.ts';
 
 export interface ServerRestoreOptions {
-  /** The fresh data folder. */
+  /** The data folder, which is fresh or has an unfinished restore. */
   readonly data: string;
   /** The program and the arguments that run `ringwatch start`. */
   readonly launcher: readonly string[];
-  /** The command that repeats the restore without the server's files. */
+  /** The command that repeats this restore. */
   readonly resumeCommand: string;
   /** Restores all other parts. */
   readonly restore: (broker: BrokerApi) => Promise<Restored>;
@@ -42,17 +49,24 @@ export async function restoreServer(
   }
   const server = decodeServer(await readWholePart(store, backup.parts.server));
   const data = resolve(folder);
-  const { files, notes } = await writeServer(server, data);
+  const isResumed = readUnfinishedRestore(data) !== undefined;
+  const { files, notes } = isResumed ? { files: 0, notes: [] } : await writeServer(server, data);
   for (const note of notes) log(note);
   const flags = ['--data', data, ...toStartFlags(server.layout)];
+  const start = ['ringwatch', 'start', ...flags.filter((flag) => flag !== '--save'), '--save']
+    .map(quoteShell)
+    .join(' ');
   const remedy = [
-    `${data} has the server's ${SERVER_CONTENTS}, but not all history and configuration. To finish:`,
-    `  ringwatch start ${flags.map(quoteShell).join(' ')}    (to change a setting, add its flag and --save)`,
-    `  ${resumeCommand}    (in another terminal)`,
+    `${data} has the server's ${SERVER_CONTENTS}, but not all history and configuration. To finish, run:`,
+    `  ${resumeCommand}`,
+    'To change a setting first, add its flag to this command, and stop the server once it runs:',
+    `  ${start}`,
   ].join('\n');
+  markRestoreUnfinished(data, remedy);
   log(`starting the server in ${data} for the restore`);
   try {
     const restored = await withLaunchedServer([...launcher, ...flags], restore, () => log(remedy));
+    markRestoreFinished(data);
     return { ...restored, server: { data, files } };
   } catch (error) {
     const { message, exitCode } = error instanceof Failure ? error : new Failure(toFault(error).detail);

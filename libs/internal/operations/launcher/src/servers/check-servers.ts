@@ -6,11 +6,11 @@
  * 2. A new folder refuses a Redis database that a running system writes.
  * 3. A Redis at another address must have the folder's history.
  */
-import { existsSync } from 'node:fs';
-import { targetsFileIn } from '../folder/watched-files.ts';
+import { readUnfinishedRestore } from '@ringwatch/operator-client';
 import { consulSecretsOf } from './consul-probe.ts';
 import { hasCluster, readClusterId, readsFromRedis } from '../folder/data-folder.ts';
 import { readLastStart, type LastStart } from '../folder/last-start.ts';
+import { releaseConsul } from './release-consul.ts';
 import { probeServer } from './server-probe.ts';
 import { toAddress, withoutSecrets, type ServerKind } from './server-urls.ts';
 import { ranOnExternalServers } from '../services/services-option.ts';
@@ -46,8 +46,14 @@ export async function checkServers(options: StartOptions, env: NodeJS.ProcessEnv
     if (outcome.status === 'rejected') throw outcome.reason;
     return outcome.value;
   });
-  if (!hasCluster(data)) return [...warnings, ...(await checkOwner(options))];
-  await checkAddress(options, last);
+  if (hasCluster(data)) {
+    await checkAddress(options, last);
+    return warnings;
+  }
+  const isRestored = readUnfinishedRestore(data) !== undefined;
+  const ownerWarnings = await checkOwner(options);
+  if (!isRestored) return [...warnings, ...ownerWarnings];
+  if (options.consul !== undefined) await releaseConsul(options.consul, consulSecretsOf(env));
   return warnings;
 }
 
@@ -96,8 +102,7 @@ async function checkOwner({ redis, data }: StartOptions): Promise<string[]> {
         'their hosts would mix. Use another database, as in redis://HOST:PORT/1, or another server. ' +
         'To replace that system, stop it first.',
     );
-  // A restore has already written the files of the former folder.
-  if (owner === undefined || existsSync(targetsFileIn(data))) return [];
+  if (owner === undefined) return [];
   return [
     `${address} has the history of another data folder, which this new system serves too. That folder had ` +
       'the receivers, and the secrets that joined machines trust. To replace a lost server, stop this ' +

@@ -55,7 +55,7 @@ export async function probeConsul(url: URL, secrets: ConsulSecrets): Promise<Att
   }
 }
 
-function readRequestOptions(url: URL, { token, tokenFile, caFile }: ConsulSecrets): RequestOptions {
+export function readRequestOptions(url: URL, { token, tokenFile, caFile }: ConsulSecrets): RequestOptions {
   const sent = tokenFile === undefined ? token : decodeText(readFileSync(tokenFile), { source: tokenFile });
   return {
     ...(sent !== undefined && { headers: { 'x-consul-token': sent.trim() } }),
