@@ -15,8 +15,8 @@ export interface RuleRow {
 const NO_FILES = new Set(['built-in', 'alert-rules']);
 
 /**
- * Returns the rules with alerts or errors, then the disabled rules, and then the others. The listings load at
- * different times, so they may disagree about a rule.
+ * Returns the rules with alerts or errors, then the disabled rules, and then the others. The many rules
+ * about ringwatch itself are last. The listings load at different times, so they may disagree about a rule.
  */
 export function mergeRows(
   active: readonly RuleGroup[],
@@ -25,7 +25,8 @@ export function mergeRows(
 ): RuleRow[] {
   const rows = new Map(rowsOf(active).map((row) => [rowId(row), row]));
   for (const row of disabled.map(disabledRow)) rows.set(rowId(row), row);
-  for (const row of rowsOf(all)) if (!rows.has(rowId(row))) rows.set(rowId(row), row);
+  const others = rowsOf(all).toSorted((a, b) => Number(isAboutRingwatch(a)) - Number(isAboutRingwatch(b)));
+  for (const row of others) if (!rows.has(rowId(row))) rows.set(rowId(row), row);
   return [...rows.values()];
 }
 
@@ -49,6 +50,10 @@ export function rowMatches({ group, rule, isDisabled }: RuleRow, find: string): 
 
 export function alertsOf(rule: Rule): readonly Alert[] {
   return rule.type === 'recording' ? [] : (rule.alerts ?? []);
+}
+
+function isAboutRingwatch({ rule }: RuleRow): boolean {
+  return rule.name.startsWith('Ringwatch');
 }
 
 function rowsOf(groups: readonly RuleGroup[]): RuleRow[] {
