@@ -33,7 +33,7 @@ describe('the model of machines', () => {
     [ALERTS, ' || this.#isReturning(alert) || ', ' || ', 'HostServiceFailed resolved while'],
     [ALERTS, ' || this.#mounts.has(mountOf(alert))', '', 'resolved while'],
     [ALERTS, 'sample.value === SILENT &&', 'false &&', 'resolved while'],
-    [ALERTS, 'for (const alert of offline)', 'for (const alert of [])', 'exporter: .* resolved while'],
+    [ALERTS, 'for (const alert of offline)', 'for (const alert of [])', 'exporter: .* wrong data_missing'],
     [
       ALERTS,
       '...own } = alert.annotations',
