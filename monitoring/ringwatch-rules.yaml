@@ -305,11 +305,13 @@ groups:
     rules:
       - alert: HostCpuSaturated
         expr: (1 - sum without (mode) (avg without (cpu) (rate(cpu_seconds_total{mode="idle", job="ringwatch"}[2m]) or
-          rate(cpu_seconds_total{mode="iowait", job="ringwatch"}[2m]))) > 0.9) or (max without (__host__,
-          replica, __replica__, prometheus_replica) (label_replace(label_join(1 - sum without (mode) (avg
-          without (cpu) (rate(node_cpu_seconds_total{mode="idle", job!="ringwatch"}[5m]) or
-          rate(node_cpu_seconds_total{mode="iowait", job!="ringwatch"}[5m]))) > 0.9, "__host__", "\n",
-          "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          rate(cpu_seconds_total{mode="iowait", job="ringwatch"}[2m]))) > 0.9 unless
+          (rate(uptime_seconds{job="ringwatch"}[2m]) != 0) < 0.95) or (max without (__host__, replica,
+          __replica__, prometheus_replica) (label_replace(label_join(1 - sum without (mode) (avg without (cpu)
+          (rate(node_cpu_seconds_total{mode="idle", job!="ringwatch"}[5m]) or
+          rate(node_cpu_seconds_total{mode="iowait", job!="ringwatch"}[5m]))) > 0.9 unless
+          (rate(node_time_seconds{job!="ringwatch"}[5m]) != 0) < 0.95, "__host__", "\n", "host_name",
+          "instance", "host"), "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) load1{job="ringwatch"})
         for: 15m

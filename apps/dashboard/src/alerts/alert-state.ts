@@ -40,6 +40,7 @@ export const SYSTEM_RULE_PREFIX = 'Ringwatch';
 export const systemAlerts = computed(() =>
   alerts.value.filter((alert) => {
     const { name } = alert.rule;
+    if ('data_missing' in alert.annotations) return false;
     return needsAttention(alert) && name.startsWith(SYSTEM_RULE_PREFIX) && name !== 'RingwatchTargetDown';
   }),
 );

@@ -7,7 +7,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { METRIC_NAME, parse, reachOf } from '@ringwatch/promql';
+import { BUILT_IN_RULES } from '@ringwatch/alerting';
+import { METRIC_NAME, parse, reachOf, selectorsOf } from '@ringwatch/promql';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse as parseYaml, stringify } from 'yaml';
@@ -202,8 +203,14 @@ describe('a healthy system', () => {
       'ringwatch_history_loss_timestamp_seconds',
     ];
     // Only scheduled backups have series, as in the spec backup-overdue. The machine may lack ZFS.
+    // The spec checks has the series of checks.
+    // Few machines have all the devices and services of these rules. The specs in machines/ have each.
+    const ofDevices = BUILT_IN_RULES.filter(({ group }) => /^ringwatch-host-(failures|limits)$/.test(group))
+      .flatMap(({ expression }) => selectorsOf(parse(expression)))
+      .map(({ name }) => name);
     const permanent = used.filter(
-      (name) => !transient.includes(name) && !/^ringwatch_backup_|zfs_arc_/.test(name),
+      (name) =>
+        ![...transient, ...ofDevices].includes(name) && !/^ringwatch_backup_|zfs_arc_|^probe_/.test(name),
     );
     const missing = async (): Promise<readonly string[]> => {
       const apis = [apiOf(cluster), apiOf(single), `${gateway.http}/prometheus`];

@@ -156,9 +156,9 @@ export function linksOf(message: GroupMessage): Link[] {
   const query =
     alertname === undefined ? '' : `?${new URLSearchParams({ find: `alertname=${alertname}` }).toString()}`;
   const links = [
-    ...hostLinksOf(message),
     { text: 'Chart', url: chartUrlOf(message) },
     { text: 'Alerts and silences', url: `${message.externalUrl}/alerts${query}` },
+    ...hostLinksOf(message),
   ];
   return links.filter(({ url }) => url.length <= URL_LENGTH_MAX);
 }
@@ -168,7 +168,7 @@ function hostLinksOf(message: GroupMessage): Link[] {
   const url = alertsOf(message)[0]?.annotations[CHART_URL] ?? '';
   const page = `${message.externalUrl}/hosts/`;
   const isHostPage = url.startsWith(page) && /^[\w%!'()*+.~?&=-]+$/.test(url.slice(page.length));
-  return isHostPage ? [{ text: 'Host', url }] : [];
+  return isHostPage ? [{ text: 'Host page', url }] : [];
 }
 
 export function summaryOf({ annotations, labels }: AlertNotice): string {

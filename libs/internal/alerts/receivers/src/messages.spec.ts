@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { emailContent } from './email-content.ts';
 import { ESCAPES } from './markup.ts';
 import { Expansion, type MessageTemplates } from './message-templates.ts';
-import { chartUrlOf } from './message-text.ts';
+import { chartUrlOf, linksOf, textOf } from './message-text.ts';
 import { messageOf, resolvedOf } from './receivers.suite.ts';
 import { slackContent } from './slack.ts';
 
@@ -36,6 +36,27 @@ test('a Slack message lists the alerts as plain text, and as code for services w
     '```',
     expect.stringMatching(/^<https:\/\/example.com\/rw\/alerts\/history\?[^|]*\|Chart>/),
   ]);
+});
+
+function annotatedMessage(annotations: Readonly<Record<string, string>>): GroupMessage {
+  const message = messageOf(1, 'Down');
+  return { ...message, firing: message.firing.map((alert) => ({ ...alert, annotations })) };
+}
+
+test('a firing alert shows its top consumer and its missing data, each on one line', () => {
+  const message = annotatedMessage({ top_consumer: 'a\nb, 1.0 GiB', data_missing: 'It is offline.' });
+  expect(textOf(message, 500)).toContain('• Down\n    Top consumer: a b, 1.0 GiB\n    It is offline.');
+  expect(textOf(resolvedOf(message), 500)).toMatch(/• Down$/);
+});
+
+test.each([
+  ['https://example.com/rw/hosts/web-0?range=1h&chart=cpu', true],
+  ['https://example.com/rw/hosts/a|b><!channel>', false],
+  ['https://example.com/rw/hosts/../../other', false],
+  ['https://example.org/rw/hosts/web-0', false],
+])('the annotation chart_url %s is a link: %s', (url, isLink) => {
+  const urls = linksOf(annotatedMessage({ chart_url: url })).map((link) => link.url);
+  expect(urls.includes(url)).toBe(isLink);
 });
 
 test("the chart's link has the alerts' own labels, and begins half an hour before them", () => {

@@ -12,6 +12,9 @@ function shareOfModes({ rate }: Metrics, ...modes: readonly string[]): string {
   return `sum without (mode) (avg without (cpu) (${rates.join(' or ')}))`;
 }
 
+/** The rate of the idle time is too low while samples cover only a part of its range, as on a new host. */
+const isPartlyCovered = ({ rate }: Metrics): string => `(${rate('time_seconds')} != 0) < 0.95`;
+
 /** `load1` stands for the CPU series in the choice of the source, because it is one series per host. */
 const CPU = 'load1';
 
@@ -25,7 +28,8 @@ export const HOST_LOAD: readonly Definition[] = [
     name: 'HostCpuSaturated',
     expression: machineExpr({
       metric: CPU,
-      write: (metrics) => `1 - ${shareOfModes(metrics, 'idle', 'iowait')} > 0.9`,
+      write: (metrics) =>
+        `1 - ${shareOfModes(metrics, 'idle', 'iowait')} > 0.9 unless ${isPartlyCovered(metrics)}`,
     }),
     forMs: 15 * MINUTE,
     ...SUSTAINED,

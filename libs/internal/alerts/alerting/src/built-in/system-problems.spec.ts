@@ -44,6 +44,21 @@ test('a rule that release 0.2.0 lacks is a warning and no problem', () => {
   ]);
 });
 
-test.each(['RingwatchRuleFailing', 'RingwatchBrokerDown', 'HostMemoryLow'])('%s is no warning', (key) => {
-  expect(problemsOf(key, [FIRING], listSystemWarnings)).toEqual([]);
+test('the failure of a rule that release 0.4.0 lacks is a warning and no problem', () => {
+  const about = (rule: string) => ({ ...FIRING, labels: { rule } });
+  const states = [about('HostServiceFailed'), about('HostMemoryLow'), about('Own')];
+  const key = 'RingwatchRuleTruncated';
+  expect(problemsOf(key, states)).toEqual([`${key}: s1`, `${key}: s2`]);
+  expect(problemsOf(key, states, listSystemWarnings)).toEqual([`${key}: s0`]);
 });
+
+test('an alert that is held for an offline host is not listed', () => {
+  expect(problemsOf('RingwatchTargetDown', [{ ...FIRING, annotations: { data_missing: 'x' } }])).toEqual([]);
+});
+
+test.each(['RingwatchRuleFailing', 'RingwatchBrokerDown', 'HostMemoryLow', 'HostServiceFailed'])(
+  '%s is no warning',
+  (key) => {
+    expect(problemsOf(key, [FIRING], listSystemWarnings)).toEqual([]);
+  },
+);

@@ -56,7 +56,7 @@ function troubledValue({ __name__: name = '', mode, mountpoint }: Labels, age: n
   if (/^up$|valid|readonly|sync_status/.test(name) || mode === 'idle' || mode === 'iowait') return 0;
   if (/_error$|unit_state/.test(name)) return 1;
   if (/network_up/.test(name)) return Math.floor(age / 30) % 2;
-  if (/_total$|vmstat|netstat/.test(name)) return (1_000 - age) * COUNTER_RATE;
+  if (/_total$|vmstat|netstat|time_seconds/.test(name)) return (1_000 - age) * COUNTER_RATE;
   if (/speed/.test(name)) return COUNTER_RATE;
   return /size|total|required|slaves|_(?:inodes|files)$/i.test(name) && name !== 'open_files' ? 1e6 : age;
 }
