@@ -179,7 +179,8 @@ try {
   }
   const alerts = (await listRules(`${gateway.http}/prometheus`)).flatMap((rule) => rule.alerts);
   print('active alerts', alerts.length, 'alerts');
-  print('held alerts', alerts.filter(({ annotations }) => 'data_missing' in annotations).length, 'alerts');
+  for (const name of ['data_missing', 'top_consumer'])
+    print(`alerts with ${name}`, alerts.filter(({ annotations }) => name in annotations).length, 'alerts');
   const after = await scrape(broker.http, ...COUNTERS);
   for (const [i, name] of COUNTERS.entries()) {
     const count = Number(after[i]) - Number(before[i]);

@@ -198,6 +198,7 @@ describe('a healthy system', () => {
     expect(used).toEqual(expect.arrayContaining(['ringwatch_brokers_down', 'ringwatch_store_bytes']));
     // These metrics have series only during failures, which the specs silent-failures and losses cause.
     const transient = [
+      'ringwatch_config_former_consul',
       'ringwatch_ha_pair_problem',
       'ringwatch_rule_failing',
       'ringwatch_history_loss_timestamp_seconds',

@@ -3,7 +3,7 @@
  * alerts needs none. Rules that are due together share each query, so the number of queries does not depend
  * on the number of alerts.
  */
-import { Fault, toFault } from '@ringwatch/kernel';
+import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import { hostTraitsOf } from '../built-in-rules.ts';
 import type { HostTraits } from '../built-in/definition.ts';
 import { HOST_LIVENESS } from '../built-in/host-liveness.ts';
@@ -21,6 +21,7 @@ const SAMPLES_MAX = 100_000;
 
 export interface HostQueryOptions {
   readonly query: RunRuleQuery;
+  readonly logger: Logger;
   readonly externalUrl?: string | undefined;
 }
 
@@ -100,6 +101,8 @@ export class HostQueries {
       isolation: 'hosts',
     } as const;
     const result = await this.options.query(request, this.signal).catch(toFault);
-    return result instanceof Fault ? { samples: [], gaps: [result.detail] } : result;
+    if (!(result instanceof Fault)) return result;
+    this.options.logger.debug({ fault: result.detail }, 'a query for the alerts about hosts failed');
+    return { samples: [], gaps: [result.detail] };
   }
 }
