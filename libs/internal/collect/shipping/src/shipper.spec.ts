@@ -148,7 +148,8 @@ describe.each(['new_schemas_quota', 'schemas_full'])('while brokers respond with
     const complete = 'agent_source_complete{source="network"}';
     const sink = new FullSink(new Set([complete, 'cpu']), reason);
     const shipper = new Shipper(buffer, sink, new MemoryLogger(), { clock: new FakeClock() });
-    for (const [i, added] of [{}, { veth1: 3 }].entries()) {
+    const additions: Record<string, number>[] = [{}, { veth1: 3 }];
+    for (const [i, added] of additions.entries()) {
       buffer.append([churning(i + 1, { [complete]: 1, cpu: 1, ...added })]);
       shipper.pump();
       await shipper.settled();
