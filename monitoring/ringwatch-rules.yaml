@@ -753,8 +753,9 @@ groups:
           summary: The check of {{ $labels.instance }} fails
           description: '{{ if $labels.host_name }}{{ with printf "probe_failure_info{host_name=%q, job=%q, instance=%q}"
             $labels.host_name $labels.job $labels.instance | query }}Cause: {{ . | first | label "cause" }}.
-            {{ end }}{{ end }}Restore the service, or correct the check. See {{ if $externalURL }}{{
-            $externalURL }}/targets?find={{ $labels.instance | urlquery }}{{ else }}Status → Targets{{ end }}'
+            {{ end }}{{ end }}Restore the service, or correct the check.{{ with $labels.host_name }} The host
+            {{ . }} only runs the check.{{ end }}'
+          chart_url: '{{ $externalURL }}/targets?find={{ $labels.instance | urlquery }}'
       - alert: CheckCertificateExpiring
         expr: ((probe_ssl_earliest_cert_expiry - time()) / 86400 or ignoring (severity) (0 * max without (alertname,
           alertstate, severity) (ALERTS{alertname="CheckCertificateExpiring", alertstate="firing"}) and
@@ -764,8 +765,9 @@ groups:
         annotations:
           summary: The certificate of {{ $labels.instance }} {{ if gt $value 0.0 }}expires in {{ printf "%.1f" $value }}
             days{{ else if lt $value 0.0 }}has expired{{ else }}has expired or expires soon{{ end }}
-          description: Renew the certificate, and reload the server. See {{ if $externalURL }}{{ $externalURL
-            }}/targets?find={{ $labels.instance | urlquery }}{{ else }}Status → Targets{{ end }}
+          description: Renew the certificate, and reload the server.{{ with $labels.host_name }} The host {{ . }} only
+            runs the check.{{ end }}
+          chart_url: '{{ $externalURL }}/targets?find={{ $labels.instance | urlquery }}'
   - name: ringwatch-connection
     interval: 15s
     limit: 1000

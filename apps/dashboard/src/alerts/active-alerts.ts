@@ -10,11 +10,12 @@ export interface ActiveAlert extends Alert {
   readonly rule: AlertRule;
   readonly level: AlertLevel;
   readonly activeAtMs: number;
-  /** Undefined if no label of the alert names a host. */
+  /** Undefined if the alert is not about a host. */
   readonly hostId: string | undefined;
 }
 
 const LEVELS = ['critical', 'warning', 'info'] as const;
+const CHECK_RULES = new Set<string | undefined>(['CheckFailing', 'CheckCertificateExpiring']);
 
 /** Returns firing before pending alerts, each by severity, and then the newest first. */
 export function activeAlerts(groups: readonly RuleGroup[]): ActiveAlert[] {
@@ -38,8 +39,14 @@ export function levelOf({ severity }: Labels): AlertLevel {
   return LEVELS.find((each) => each === name) ?? (name === 'none' ? 'info' : 'warning');
 }
 
-/** Returns undefined for an alert or a series that names no machine. */
+/** Returns the checked URL or address, for the alert of a built-in rule about checks. */
+export function checkOf(labels: Labels): string | undefined {
+  return CHECK_RULES.has(labels['alertname']) ? labels['instance'] : undefined;
+}
+
+/** Returns undefined for labels that name no machine, and for an alert whose host only runs a check. */
 export function hostOf(labels: Labels): string | undefined {
+  if (checkOf(labels) !== undefined) return undefined;
   const label = (name: string): string | undefined => labels[name];
   return namesMachine(label) ? ownerOfSeries(label) : undefined;
 }

@@ -13,6 +13,7 @@ import { AlertSince } from './alert-marks.tsx';
 import { alertQueries } from './alert-queries.ts';
 import { AlertmanagerLink, forwardedMatchersOf, RoutingNote } from './alert-routing.tsx';
 import { OtherAnnotations, RunbookLink, Summary } from './annotations.tsx';
+import { CheckLink } from './check-alerts.tsx';
 import { HostChartLink } from './host-chart-link.tsx';
 import { EditRuleButton } from './rule-dialogs.tsx';
 import { SilenceButton } from './silence-dialog.tsx';
@@ -62,8 +63,9 @@ export function AlertCard({ alert, route, hasChart }: AlertCardProps): JSX.Eleme
         </ul>
         <div class="alert-actions">
           <HostChartLink annotations={annotations} frozen={route.frozen} />
+          <CheckLink labels={alert.labels} />
           <RunbookLink annotations={annotations} />
-          <AlertChangesLink labels={labels} rule={rule} activeAt={alert.activeAtMs / 1_000} />
+          <AlertChangesLink labels={alert.labels} rule={rule} activeAt={alert.activeAtMs / 1_000} />
           {!showsChart && rule.query !== '' && (
             <button type="button" class="button" onClick={() => setRequested(true)}>
               Show chart

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { ChangesLink } from '../changes/changes-link.tsx';
 import type { Labels } from '../chart/prometheus-api.ts';
 import { SYSTEM_JOB } from '../system/system-job.ts';
-import { hostOf } from './active-alerts.ts';
+import { checkOf, hostOf } from './active-alerts.ts';
 import { alertQueries } from './alert-queries.ts';
 import type { AlertRule } from './rules-api.ts';
 
@@ -18,6 +18,8 @@ export interface AlertChangesLinkProps {
 
 /** Ranks the onset of an alert: the series of its host, or else those of the targets behind its rule. */
 export function AlertChangesLink({ labels, rule, activeAt }: AlertChangesLinkProps): JSX.Element | null {
+  // The machine behind a checked address is unknown.
+  if (checkOf(labels) !== undefined) return null;
   const onset = Math.round(activeAt);
   const frozen = { start: onset - ALERT_MARGIN_SECONDS, end: onset + ALERT_MARGIN_SECONDS };
   const host = labels['job'] === SYSTEM_JOB ? undefined : hostOf(labels);

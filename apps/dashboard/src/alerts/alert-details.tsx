@@ -14,6 +14,7 @@ import { RoutingNote } from './alert-routing.tsx';
 import { allAlerts, ruleChanges } from './alert-state.ts';
 import { fillAnnotations } from './annotation-links.ts';
 import { OtherAnnotations, RunbookLink, Summary } from './annotations.tsx';
+import { CheckLink } from './check-alerts.tsx';
 import { HostChartLink } from './host-chart-link.tsx';
 import { EditRuleButton } from './rule-dialogs.tsx';
 import { getRules, type AlertRule, type RuleListing } from './rules-api.ts';
@@ -57,6 +58,7 @@ export function AlertDetails({ labels, firedAt, route }: AlertDetailsProps): JSX
           <OtherAnnotations annotations={annotations} />
           <div class="alert-actions">
             <HostChartLink annotations={annotations} frozen={route.frozen} />
+            <CheckLink labels={labels} />
             <RunbookLink annotations={annotations} />
             <AlertChangesLink labels={labels} rule={rule} activeAt={activeAt} />
             {current?.isSilenced !== true && <SilenceButton labels={labels} text="Silence" />}

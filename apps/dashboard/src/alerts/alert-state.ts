@@ -4,7 +4,7 @@ import { useLayoutEffect } from 'preact/hooks';
 import { isPartial } from '../chart/prometheus-api.ts';
 import { usePolled, type Polled } from '../chart/use-polled.ts';
 import { viewer } from '../live/viewer.ts';
-import { activeAlerts, firingByHost, needsAttention } from './active-alerts.ts';
+import { activeAlerts, checkOf, firingByHost, needsAttention } from './active-alerts.ts';
 import { getOverview, type RuleListing } from './rules-api.ts';
 
 const REFRESH_MS = 5_000;
@@ -67,6 +67,11 @@ export function recordRuleChange(): void {
 
 /** The firing alerts of each host, the most severe first. */
 export const hostAlerts = computed(() => firingByHost(alerts.value));
+
+/** The firing alerts about checks, the most severe first. */
+export const checkAlerts = computed(() =>
+  alerts.value.filter((alert) => needsAttention(alert) && checkOf(alert.labels) !== undefined),
+);
 
 /** Keeps {@link polledRules} current. Only one component may call it. */
 export function useRulePolling(): void {

@@ -15,11 +15,12 @@ const LABEL_REFERENCE = /\{\{\s*(?:\$labels|\.Labels)\.(\w+)\s*\}\}/g;
 
 /** The link of built-in rules and {@link hostChartTemplate}. Without an external URL, it is a path. */
 const HOST_CHART_URL = /(\/hosts\/[^/?]*)(\?range=1h(?:&\S*)?)$/;
+const CHECK_URL = /\/targets\?find=\S*$/;
 
 /** Returns the template of the annotation `chart_url`. Without a topic, it links to the top of the page. */
-export function hostChartTemplate(topic: ChartTopic | undefined): string {
+export function hostChartTemplate(topic: ChartTopic | undefined, hostId = '$labels.instance'): string {
   const chart = topic === undefined ? '' : `&chart=${topic}`;
-  return `{{ $externalURL }}/hosts/?range=1h${chart}&id={{ $labels.instance | urlquery }}`;
+  return `{{ $externalURL }}/hosts/?range=1h${chart}&id={{ ${hostId} | urlquery }}`;
 }
 
 /** Returns undefined for any other URL than that of a chart on a host's page. */
@@ -28,6 +29,11 @@ export function splitHostChartUrl(
 ): { readonly path: string; readonly search: string } | undefined {
   const [, path, search] = HOST_CHART_URL.exec(url) ?? [];
   return path === undefined || search === undefined ? undefined : { path, search };
+}
+
+/** Returns true for the `chart_url` of a host or a check, which an alert shows as a button. */
+export function hasButton(url: string): boolean {
+  return HOST_CHART_URL.test(url) || CHECK_URL.test(url);
 }
 
 export function isWebUrl(text: string): boolean {

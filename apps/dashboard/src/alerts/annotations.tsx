@@ -2,7 +2,9 @@
 import type { JSX } from 'preact';
 import type { Labels } from '../chart/prometheus-api.ts';
 import { shownName } from '../shell/shown-name.ts';
-import { CHART_URL, isWebUrl, RUNBOOK_NAMES, splitHostChartUrl, splitLinks } from './annotation-links.ts';
+import { CHART_URL, hasButton, isWebUrl, RUNBOOK_NAMES, splitLinks } from './annotation-links.ts';
+
+const CODE_SPAN = /`([^`\n]+)`/;
 
 interface AnnotationsProps {
   readonly annotations: Labels;
@@ -43,11 +45,15 @@ export function OtherAnnotations({ annotations }: AnnotationsProps): JSX.Element
       )}
       {description && (
         <p class="annotation muted">
-          <LinkedText text={description} />
+          {description
+            .split(CODE_SPAN)
+            .map((text, at) =>
+              at % 2 === 1 ? <code key={at}>{text}</code> : <LinkedText key={at} text={text} />,
+            )}
         </p>
       )}
       {Object.entries(others)
-        .filter(([name, text]) => name !== runbook && !(name === CHART_URL && splitHostChartUrl(text)))
+        .filter(([name, text]) => name !== runbook && !(name === CHART_URL && hasButton(text)))
         .map(([name, text]) => (
           <p key={name} class="annotation">
             <span class="muted">{shownName(name)}:</span> <LinkedText text={text} />

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { LARGE_HOSTS } from '@ringwatch/dashboards/internal/pages';
 import { isCutOff } from '@ringwatch/live-client';
+import { checkAlerts } from '../alerts/alert-state.ts';
 import { scaleEnds, type Ends } from '../format/axis.ts';
 import { PastNote } from '../host/past-note.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
@@ -29,6 +30,7 @@ import { useFleet } from './use-fleet.ts';
 import { useRetiredHosts } from './use-retired-hosts.ts';
 import { onlyWithMetric, useShownHosts } from './use-shown-hosts.ts';
 
+const CheckAlerts = lazyPart(async () => (await import('../alerts/check-alerts.tsx')).CheckAlerts);
 const FleetTable = lazyPart(async () => (await import('./fleet-table.tsx')).FleetTable);
 const MeasureCharts = lazyPart(async () => (await import('./measure-charts.tsx')).MeasureCharts);
 const SampleFleet = lazyPart(async () => (await import('../samples/sample-hosts.tsx')).SampleFleet);
@@ -101,6 +103,7 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
       <RefusedTime />
       {given === 'invalid' && <InvalidThresholds />}
       {frozen && <PastBar frozen={frozen} />}
+      {!frozen && checkAlerts.value.length > 0 && <CheckAlerts alerts={checkAlerts.value} />}
       <PastNote past={past} />
       {!isCutOff(live.state.value) && (
         <QueryNotes polled={imported} warnings={imported.value?.warnings ?? []} />

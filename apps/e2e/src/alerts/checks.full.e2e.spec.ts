@@ -112,10 +112,11 @@ test(
     const alert = (await firing('CheckFailing')).find(({ labels }) => labels['instance'] === shop.url);
     const description = alert?.annotations['description'] ?? '';
     expect(description).toContain('Cause: connection refused.');
+    expect(description).toContain(`The host ${hostname()} only runs the check.`);
     const browser = await launchChromium();
     onTestFinished(() => browser.close());
     const page = await browser.newPage();
-    await page.goto(/http\S+$/.exec(description)?.[0] ?? '');
+    await page.goto(alert?.annotations['chart_url'] ?? '');
     await page.getByText('connection refused: ').waitFor();
     await page.goto(`${system.url}targets`);
     await page.getByText(/^certificate expired on \d{4}-/).waitFor();

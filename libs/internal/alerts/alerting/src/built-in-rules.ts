@@ -33,7 +33,7 @@ import { PROCESSES } from './built-in/processes.ts';
 import { ALIASES, HA_PAIRS } from './built-in/prometheus.ts';
 import { SENDERS } from './built-in/senders.ts';
 import { STORAGE } from './built-in/storage.ts';
-import type { Rule } from './rule.ts';
+import { CHART_URL, type Rule } from './rule.ts';
 
 /** Equal to the interval at which processes report their own metrics. */
 const INTERVAL_MS = 15 * SECOND;
@@ -63,7 +63,11 @@ function groupOf(
     forMs,
     keepFiringForMs,
     labels: { severity },
-    annotations: { summary: texts.summary, description: texts.description },
+    annotations: {
+      summary: texts.summary,
+      description: texts.description,
+      ...(texts.chartUrl !== undefined && { [CHART_URL]: texts.chartUrl }),
+    },
     limit: isolation === 'hosts' ? HOST_ALERTS_MAX : ALERTS_MAX,
     isolation,
     isCapped: true,

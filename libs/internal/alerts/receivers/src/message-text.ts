@@ -158,17 +158,18 @@ export function linksOf(message: GroupMessage): Link[] {
   const links = [
     { text: 'Chart', url: chartUrlOf(message) },
     { text: 'Alerts and silences', url: `${message.externalUrl}/alerts${query}` },
-    ...hostLinksOf(message),
+    ...subjectLinksOf(message),
   ];
   return links.filter(({ url }) => url.length <= URL_LENGTH_MAX);
 }
 
-/** The chart of the first alert on its host's page. An annotation cannot link to another site. */
-function hostLinksOf(message: GroupMessage): Link[] {
+/** The page of the first alert's host or check. An annotation cannot link to another site. */
+function subjectLinksOf(message: GroupMessage): Link[] {
   const url = alertsOf(message)[0]?.annotations[CHART_URL] ?? '';
-  const page = `${message.externalUrl}/hosts/`;
-  const isHostPage = url.startsWith(page) && /^[\w%!'()*+.~?&=-]+$/.test(url.slice(page.length));
-  return isHostPage ? [{ text: 'Host page', url }] : [];
+  const leadsTo = (page: string): boolean =>
+    url.startsWith(page) && /^[\w%!'()*+.~?&=-]+$/.test(url.slice(page.length));
+  if (leadsTo(`${message.externalUrl}/targets?`)) return [{ text: 'Targets', url }];
+  return leadsTo(`${message.externalUrl}/hosts/`) ? [{ text: 'Host page', url }] : [];
 }
 
 export function summaryOf({ annotations, labels }: AlertNotice): string {

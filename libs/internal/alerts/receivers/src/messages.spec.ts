@@ -51,6 +51,7 @@ test('a firing alert shows its top consumer and its missing data, each on one li
 
 test.each([
   ['https://example.com/rw/hosts/web-0?range=1h&chart=cpu', true],
+  ['https://example.com/rw/targets?find=https%3A%2F%2Fshop.example%2F', true],
   ['https://example.com/rw/hosts/a|b><!channel>', false],
   ['https://example.com/rw/hosts/../../other', false],
   ['https://example.org/rw/hosts/web-0', false],

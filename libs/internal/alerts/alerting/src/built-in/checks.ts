@@ -22,9 +22,8 @@ const CAUSE =
   '{{ if $labels.host_name }}{{ with printf "probe_failure_info{host_name=%q, job=%q, instance=%q}" ' +
   '$labels.host_name $labels.job $labels.instance | query }}Cause: {{ . | first | label "cause" }}. ' +
   '{{ end }}{{ end }}';
-const TARGETS_VIEW =
-  '{{ if $externalURL }}{{ $externalURL }}/targets?find={{ $labels.instance | urlquery }}' +
-  '{{ else }}Status → Targets{{ end }}';
+const CHECKING_HOST = '{{ with $labels.host_name }} The host {{ . }} only runs the check.{{ end }}';
+const TARGETS_ROW = '{{ $externalURL }}/targets?find={{ $labels.instance | urlquery }}';
 
 export const CHECKS: readonly Definition[] = [
   {
@@ -33,7 +32,8 @@ export const CHECKS: readonly Definition[] = [
     forMs: MINUTE,
     severity: 'warning',
     summary: `The check of ${INSTANCE} fails`,
-    description: `${CAUSE}Restore the service, or correct the check. See ${TARGETS_VIEW}`,
+    description: `${CAUSE}Restore the service, or correct the check.${CHECKING_HOST}`,
+    chartUrl: TARGETS_ROW,
     host: { readsScrapeResults: true },
   },
   {
@@ -44,7 +44,8 @@ export const CHECKS: readonly Definition[] = [
     summary:
       `The certificate of ${INSTANCE} {{ if gt $value 0.0 }}expires in {{ printf "%.1f" $value }} days` +
       '{{ else if lt $value 0.0 }}has expired{{ else }}has expired or expires soon{{ end }}',
-    description: `Renew the certificate, and reload the server. See ${TARGETS_VIEW}`,
+    description: `Renew the certificate, and reload the server.${CHECKING_HOST}`,
+    chartUrl: TARGETS_ROW,
     host: { readsScrapeResults: true },
   },
 ];

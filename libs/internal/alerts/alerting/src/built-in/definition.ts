@@ -55,6 +55,8 @@ export interface Definition {
   readonly summary: string;
   /** The consequence and the remedy. */
   readonly description: string;
+  /** The template of the annotation `chart_url`, for a link to another page than a host's. */
+  readonly chartUrl?: string;
   readonly host?: HostTraits;
 }
 
