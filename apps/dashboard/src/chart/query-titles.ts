@@ -31,7 +31,11 @@ export function queryTitles(expressions: readonly string[]): string[] {
 
 /** Returns undefined for an expression with an operator. */
 export function describeQuery(expression: string): string | undefined {
-  if (expression.length <= PLAIN_LENGTH_MAX) return expression;
+  return expression.length <= PLAIN_LENGTH_MAX ? expression : describeCalls(expression);
+}
+
+/** Returns undefined unless the expression consists of nested calls around one metric. */
+export function describeCalls(expression: string): string | undefined {
   if (expression.length > LENGTH_MAX) return undefined;
   const bare = expression.replaceAll(STRING_OR_COMMENT, '').replaceAll(MODIFIER, '').replaceAll(/\s/g, '');
   const [, calls, metric] = CALLS.exec(bare) ?? [];

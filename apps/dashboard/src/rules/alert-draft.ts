@@ -18,6 +18,10 @@ export interface AlertDraft extends ThresholdFields {
   readonly severity: string;
   /** Empty for the automatic summary. */
   readonly summary: string;
+  /** The title of the query's panel, for the automatic summary. */
+  readonly title?: string | undefined;
+  /** The labels that the automatic summary of a typed query names. */
+  readonly namedLabels?: readonly string[];
   /** Without `severity`. */
   readonly labels?: readonly Pair[];
   /** Without `summary`. */

@@ -21,6 +21,7 @@ import { AlertPreview, IncompleteNote, usePreview } from './alert-preview.tsx';
 import { CONFLICT, createRule } from './alert-rules-api.ts';
 import { MeasureFields } from './measure-fields.tsx';
 import { ALERT_MEASURES } from './measure-rule.ts';
+import { useQuerySubject } from './query-subject.ts';
 import { newDocument, ruleFileOf } from './rule-document.ts';
 import { ThresholdChart } from './threshold-chart.tsx';
 import { readThreshold } from './threshold.ts';
@@ -33,15 +34,18 @@ export interface AlertFormProps {
   /** The queries to choose from. Without any, the user chooses a measure or types a query. */
   readonly queries: readonly string[];
   readonly unit?: ExploreRoute['unit'];
+  /** The title of the queries' panel. */
+  readonly title?: string;
   /** The range of the preview. The form keeps the first value. */
   readonly span: TimeSpan;
   /** Closes the form's dialog. */
   readonly close: () => void;
 }
 
-export function AlertForm({ queries, unit, span: firstSpan, close }: AlertFormProps): JSX.Element {
+export function AlertForm({ queries, unit, title, span: firstSpan, close }: AlertFormProps): JSX.Element {
   const [span] = useState(firstSpan);
   const [draft, setDraft] = useState(() => newDraft(queries[0], unit));
+  const described = useQuerySubject({ ...draft, title });
   const name = draft.name.trim();
   const [phase, setPhase] = useState<'editing' | 'saving' | 'saved'>('editing');
   const [error, setError] = useState<string>();
@@ -54,7 +58,7 @@ export function AlertForm({ queries, unit, span: firstSpan, close }: AlertFormPr
     if (condition === undefined || !mayCreate) return;
     setPhase('saving');
     try {
-      await createRule(name, newDocument(draft, condition));
+      await createRule(name, newDocument(described, condition));
       setPhase('saved');
     } catch (failure) {
       setError(describeFailure(failure, name));
@@ -113,7 +117,11 @@ export function AlertForm({ queries, unit, span: firstSpan, close }: AlertFormPr
         </p>
       )}
       {condition && (
-        <RuleFile name={name} text={ruleFileOf(name, newDocument(draft, condition))} isOpen={!mayCreate} />
+        <RuleFile
+          name={name}
+          text={ruleFileOf(name, newDocument(described, condition))}
+          isOpen={!mayCreate}
+        />
       )}
       {mayCreate && (
         <div class="form-buttons form-footer">

@@ -1,4 +1,6 @@
 /** The summary of a rule whose author wrote none. A notification would otherwise have no host or value. */
+import { parser } from '@prometheus-io/lezer-promql';
+import { describeCalls } from '../chart/query-titles.ts';
 import { writeValue } from '../format/typed-value.ts';
 import type { Unit } from '../format/units.ts';
 import { RELATIONS, type AlertDraft, type Comparison } from './alert-draft.ts';
@@ -16,16 +18,45 @@ const VALUE_TEMPLATES: Partial<Record<Unit, string>> = {
   celsius: '{{ $value | humanize }}°C',
 };
 const ANY_HOST = '{{ with or $labels.host_name $labels.instance $labels.host }} on {{ . }}{{ end }}';
+const NAMED_LABELS = / \((?:\w+=\{\{ \$labels\.\w+ \}\}(?:, )?)+\)$/;
 
 export function automaticSummary(draft: AlertDraft): string {
-  const { choice, operator } = draft;
+  const { operator } = draft;
   const threshold = readThreshold(operator === '' ? { ...draft, threshold: '' } : draft);
-  const mount = choice?.measure.isPerMount ? ' of {{ $labels.mountpoint }}' : '';
-  const subject = choice
-    ? `${choice.measure.title}${mount} on {{ $labels.instance }}`
-    : `The value${ANY_HOST}`;
   const limit = writeValue(threshold.value ?? 0, threshold.unit);
-  return `${subject} is ${valueTemplate(threshold)}${thresholdClause(operator, limit)}`;
+  return `${subjectOf(draft)} is ${valueTemplate(threshold)}${thresholdClause(operator, limit)}`;
+}
+
+function subjectOf({ choice, query, title, namedLabels = [] }: AlertDraft): string {
+  if (choice !== undefined) {
+    const [label] = choice.measure.by;
+    const part = label === undefined ? '' : ` of {{ $labels.${label} }}`;
+    return `${choice.measure.title}${part} on {{ $labels.instance }}`;
+  }
+  const pairs = namedLabels.map((name) => `${name}={{ $labels.${name} }}`);
+  const series = pairs.length === 0 ? '' : ` (${pairs.join(', ')})`;
+  // Braces in a title could start an action of the template.
+  const name = title?.replaceAll(/[{}]/g, '') || nameOfQuery(query);
+  return `${name}${series}${ANY_HOST}`;
+}
+
+/** Reads the title and the labels back from the automatic summary of a typed query. */
+export function readSubject(summary: string, query: string): Pick<AlertDraft, 'title' | 'namedLabels'> {
+  const end = summary.indexOf(ANY_HOST);
+  if (end < 0) return {};
+  const subject = summary.slice(0, end);
+  const series = NAMED_LABELS.exec(subject)?.[0] ?? '';
+  const name = subject.slice(0, subject.length - series.length);
+  // The name of a query follows an edit of the query.
+  return {
+    title: name === nameOfQuery(query) ? undefined : name,
+    namedLabels: series.match(/\w+(?==)/g) ?? [],
+  };
+}
+
+function nameOfQuery(query: string): string {
+  const metric = parser.parse(query).topNode.getChild('VectorSelector')?.getChild('Identifier');
+  return metric ? query.slice(metric.from, metric.to) : (describeCalls(query) ?? 'The value');
 }
 
 /** Returns the template that prints `$value` with its unit. */

@@ -24,8 +24,10 @@ export interface AlertMeasure extends MeasureMetrics {
   readonly chart: ChartTopic | undefined;
   /** The comparison that the form proposes. The default is `>`. */
   readonly operator?: string;
-  /** True for one alert per file system instead of one per host. */
-  readonly isPerMount: boolean;
+  /** The labels that distinguish the alerts of one host. The summary names the first. */
+  readonly by: readonly string[];
+  /** True if node exporter lacks the measure. */
+  readonly isAgentOnly?: boolean;
 }
 
 export type HostChoice =
@@ -47,7 +49,7 @@ const FIRST_MATCHERS = new RegExp(String.raw`\{((?:${STRING}|[^"}])*)\}`);
 const MATCHER = new RegExp(String.raw`(\w+|${STRING})(=~|!~|!=|=)(${STRING})`, 'g');
 
 function measureOf(id: MeasureId): AlertMeasure {
-  return { ...MEASURE_BY_ID[id], chart: MEASURE_TOPICS[id], isPerMount: id === 'space' };
+  return { ...MEASURE_BY_ID[id], chart: MEASURE_TOPICS[id], by: id === 'space' ? ['mountpoint'] : [] };
 }
 
 /** Turns a utilization into the bytes that remain available. */
@@ -57,6 +59,13 @@ function availableOf(id: 'memory' | 'space', title: string): AlertMeasure {
     ({ formula: 'gauge', names: [available], matchers }) as const;
   const metrics = { agent: gauge(used.agent), exporter: gauge(used.exporter) };
   return { ...used, ...metrics, id: `${id}-available`, title, unit: 'bytes', operator: '<' };
+}
+
+/** A gauge of each program that an agent reports. */
+function programMeasureOf(name: string, title: string, unit: Unit): AlertMeasure {
+  const gauge = { formula: 'gauge', names: [name] } as const;
+  const metrics = { agent: gauge, exporter: gauge, isAgentOnly: true };
+  return { ...metrics, id: name, title, unit, chart: 'programs', by: ['program', 'user'] };
 }
 
 export const ALERT_MEASURES: readonly [AlertMeasure, ...AlertMeasure[]] = [
@@ -69,6 +78,9 @@ export const ALERT_MEASURES: readonly [AlertMeasure, ...AlertMeasure[]] = [
   measureOf('network'),
   measureOf('load'),
   { ...measureOf('uptime'), operator: '<' },
+  programMeasureOf('program_resident_bytes', 'Program memory', 'bytes'),
+  programMeasureOf('program_cpu_ratio', 'Program CPU', 'percent'),
+  programMeasureOf('program_written_bytes_per_second', 'Program disk write rate', 'bytes-per-second'),
 ];
 
 export function splitNames(names: string): string[] {
@@ -84,7 +96,7 @@ export function namePattern(name: string): string {
 
 /** Returns an empty text while the choice of hosts is incomplete. */
 export function measureQuery({ measure, hosts }: MeasureChoice): string {
-  const options = { window: WINDOW, by: measure.isPerMount ? ['mountpoint'] : [] };
+  const options = { window: WINDOW, by: measure.by, isAgentOnly: measure.isAgentOnly ?? false };
   switch (hosts.kind) {
     case 'all':
       return measureExpr(measure, options);

@@ -52,8 +52,7 @@ test('an edit changes only its own fields', () => {
 });
 
 test('an empty summary states the host, the value and the threshold, and follows the threshold', () => {
-  const subject =
-    'The value{{ with or $labels.host_name $labels.instance $labels.host }} on {{ . }}{{ end }}';
+  const subject = 'load1{{ with or $labels.host_name $labels.instance $labels.host }} on {{ . }}{{ end }}';
   const draft = { ...draftOf('A', { expression: 'load1 > 8', severity: 'info' }), duration: '5m' };
   const created = newDocument(draft, conditionOf(draft)!);
   expect(created.summary).toBe(`${subject} is {{ $value | printf "%.4g" }}, above the threshold of 8`);
@@ -61,6 +60,13 @@ test('an empty summary states the host, the value and the threshold, and follows
     `${subject} is {{ $value | printf "%.0f" }}, below the threshold of 2000000`,
   );
   expect(edit({ ...created, summary: 'Busy' }, { threshold: '9' }).summary).toBe('Busy');
+});
+
+test('the title and the labels of an automatic summary survive a new threshold', () => {
+  const fields = { title: 'Lag (p95) {{', namedLabels: ['queue', 'shard'] };
+  const draft = { ...draftOf('A', { expression: 'lag > 8', severity: 'info' }), ...fields };
+  const { summary } = edit(newDocument(draft, conditionOf(draft)!), { threshold: '9' });
+  expect(summary).toMatch(/^Lag \(p95\) +\(queue=\{\{ \$labels.queue }}, shard=.* threshold of 9$/);
 });
 
 test('a typed unit is stored in the summary, and the form shows it again', () => {

@@ -9,7 +9,7 @@ import {
   type AlertDraft,
   type Pair,
 } from './alert-draft.ts';
-import { automaticSummary, unitlessSummary } from './automatic-summary.ts';
+import { automaticSummary, readSubject, unitlessSummary } from './automatic-summary.ts';
 import { findMeasureChoice } from './measure-rule.ts';
 import { readThreshold, writeThreshold } from './threshold.ts';
 
@@ -53,6 +53,7 @@ export function draftOf(key: string, document: RuleDocument): AlertDraft {
   const link = choice && hostChartTemplate(choice.measure.chart);
   const draft = {
     ...subject,
+    ...readSubject(summary, comparison.query),
     operator: comparison.operator,
     threshold: writeThreshold(comparison.threshold, subject),
     name: record ?? document.name ?? key,

@@ -26,7 +26,7 @@ export function PanelAlert({ title, read }: PanelAlertProps): JSX.Element {
         type="button"
         class="quiet panel-enlarge panel-alert"
         title="Create alert"
-        aria-label={`Alert on ${title}`}
+        aria-label={`Alert on ${title || 'the panel'}`}
         aria-haspopup="dialog"
         onClick={action.handler(() => setOpened(read()))}
       >
@@ -34,7 +34,7 @@ export function PanelAlert({ title, read }: PanelAlertProps): JSX.Element {
       </button>
       {opened && (
         <WideDialog title="Create alert" onClose={() => setOpened(undefined)}>
-          {(close) => <AlertForm {...opened} span={spanOf(time)} close={close} />}
+          {(close) => <AlertForm {...opened} title={title} span={spanOf(time)} close={close} />}
         </WideDialog>
       )}
     </>

@@ -59,7 +59,7 @@ export function PanelCard({ id, placed, children }: PanelCardProps): JSX.Element
         )}
         {ownTime && <span class="muted">{ownTime}</span>}
         {children === undefined && offersAlert && (
-          <PanelAlert title={title || 'the panel'} read={() => queriesOf(placed, time, cache)} />
+          <PanelAlert title={title} read={() => queriesOf(placed, time, cache)} />
         )}
         {children ?? (
           <button
