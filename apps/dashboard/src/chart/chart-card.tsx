@@ -109,7 +109,11 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
       </header>
       <div class="plot-frame" hidden={asTable}>
         <Plot shape={shape} points={points} span={span} alerts={alerts} height={props.height} />
-        {isEmpty && emptyText && <p class="plot-note">{emptyText}</p>}
+        {isEmpty && emptyText && (
+          <p class="plot-note">
+            <span>{emptyText}</span>
+          </p>
+        )}
       </div>
       {asTable && <ChartTable shape={shape} times={times} columns={columns} shown={shown} digits={digits} />}
       <Legend

@@ -1,5 +1,5 @@
 /** Polls range queries for the page's time and its compared period. */
-import { hasEnded } from '../live/server-clock.ts';
+import { hasEnded, untilPresent } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import { compareSeconds } from './chart-time.ts';
 import { earlierSteps, moveForward } from './compared-query.ts';
@@ -34,7 +34,7 @@ export function useRangeResults(options: RangeQueries): PolledRanges {
   const polled = usePolled(
     JSON.stringify([key, step, fixed ?? rangeSeconds, shift]),
     async (signal) => {
-      const span = fixed ?? lastSeconds(rangeSeconds);
+      const span = untilPresent(fixed ?? lastSeconds(rangeSeconds));
       const steps = stepsWithin(span, step);
       const runEarlier = (seconds: number): Promise<QueryResult>[] =>
         options.run(earlierSteps(steps, seconds), signal).map(async (run) => moveForward(await run, seconds));

@@ -194,6 +194,95 @@ test('each measure has the value of a node exporter, in its unit', { tags: ['ful
   }
 });
 
+/** Reports two programs, of which one has 2 GiB. */
+async function reportPrograms(hostId: string): Promise<void> {
+  const metrics = {
+    'program_resident_bytes{program="python3 sync.py",user="app"}': 2 ** 31,
+    'program_resident_bytes{program="cron",user="root"}': 2 ** 20,
+  };
+  const report = { hostId, timestamp: Date.now() / 1_000 - 60, intervalMs: 60_000, metrics };
+  await request(`${system.broker}/api/v1/reports`, 'POST', [report]);
+}
+
+/** Saves the open form with a threshold of 1 GiB, and returns the address of the alert's host link. */
+async function saveProgramAlert(name: string, subject: string): Promise<string | null> {
+  await dialog().getByLabel('Name').fill(name);
+  await dialog().getByLabel('For', { exact: true }).fill('0s');
+  await dialog().getByLabel('Threshold').fill('1GiB');
+  await dialog().locator('details pre', { hasText: 'chart_url' }).waitFor({ state: 'attached' });
+  await press('Save rule');
+  await dialog().getByText(`The rule ${name} is saved`).waitFor();
+  await showAlerts(name, name, (await stored(name)) as object);
+  const summary = `${subject} is 2GiB, above the threshold of 1GiB`;
+  const card = page.locator('.alert-card', { hasText: summary });
+  return card.getByRole('link', { name: 'Show on host' }).getAttribute('href');
+}
+
+test('a threshold on the memory of programs names the program, and leads to the programs', async () => {
+  await reportPrograms('leaking');
+  await page.goto(`${system.url}alerts`);
+  await press('New rule');
+  await choose('Measure', 'Program memory');
+  const link = await saveProgramAlert('LargeProgram', 'Program memory of python3 sync.py on leaking');
+  expect(link).toMatch(/^\/hosts\/leaking\?.*chart=programs/);
+});
+
+test('an alert from a chart names its metric and its series, and leads to the host', async () => {
+  await reportPrograms('charted');
+  await page.goto(`${system.url}explore?query=program_resident_bytes{instance="charted"}`);
+  await press('Create alert');
+  const link = await saveProgramAlert(
+    'Charted',
+    'program_resident_bytes (program=python3 sync.py) on charted',
+  );
+  expect(link).toMatch(/^\/hosts\/charted\?.*chart=programs/);
+});
+
+test('a failed check leads to Targets, and not to the host that runs it', async () => {
+  const instance = 'https://shop.example/health';
+  const labels = { __name__: 'probe_success', job: 'checks', instance, host_name: 'checker' };
+  const writeResult = async (value: number): Promise<void> => {
+    await remoteWrite(
+      system.broker,
+      encodeWriteRequest([{ labels, timesMs: [Date.now()], values: [value] }]),
+    );
+  };
+  await writeResult(0);
+  onTestFinished(() => writeResult(1));
+  const rules = await request(`${system.url}prometheus/api/v1/rules?rule_name[]=CheckFailing`);
+  const { data } = rules as { data: { groups: { rules: { name: string; annotations: object }[] }[] } };
+  const builtIn = data.groups.flatMap((group) => group.rules).find(({ name }) => name === 'CheckFailing');
+  const rule = { expression: 'probe_success == 0', severity: 'warning', annotations: builtIn?.annotations };
+  await showAlerts('CheckFailing', 'CheckFailing', rule);
+  const card = page.locator('.alert-card', { hasText: `The check of ${instance} fails` });
+  await card.getByText('The host checker only runs the check.').waitFor();
+  expect(await card.locator('a[href^="/hosts/"], a[href^="/changes"]').count()).toBe(0);
+  await card.getByRole('link', { name: 'Show in Targets' }).click();
+  await page.locator('.targets li', { hasText: instance }).first().waitFor();
+
+  await page.goto(system.url);
+  const listed = page
+    .getByRole('list', { name: 'Alerts about checks' })
+    .getByRole('link', { name: instance });
+  await listed.waitFor();
+  expect(await accessibilityProblems(page)).toEqual([]);
+  await listed.click();
+  await page.waitForURL(/targets\?find=https/);
+});
+
+test('a range that ends in the future is shown up to now, and names no time of a pause', async () => {
+  const now = Math.floor(Date.now() / 1_000);
+  await page.goto(`${system.url}alerts/history?from=${now - 1_800}&to=${now + 1_800}`);
+  await page.getByText('Shown up to now').waitFor();
+  expect(await page.getByText('Paused at').count()).toBe(0);
+});
+
+test('a description shows the text between backticks as code', async () => {
+  const annotations = { description: 'Run `<b>df</b> -h` first.' };
+  await showAlerts('Coded', 'Coded', { expression: 'vector(1)', severity: 'info', annotations });
+  expect(await page.locator('.alert-card .annotation code').textContent()).toBe('<b>df</b> -h');
+});
+
 test('a held alert says that its data is missing', async () => {
   const annotations = { data_missing: 'The host is offline.' };
   await showAlerts('Held', 'Held', { expression: 'vector(1)', severity: 'info', annotations });
