@@ -11,9 +11,11 @@ import {
   type FactoryProvider,
   type OnApplicationBootstrap,
 } from '@nestjs/common';
+import { systemClock } from '@ringwatch/kernel/system';
 import { Consul } from '../consul.ts';
 import type { ConsulOptions } from '../link/consul-options.ts';
 import { registrationOf, type ServiceDefinition } from '../service/definition.ts';
+import { registerUniquely } from '../service/register-uniquely.ts';
 import { reportDenial, type ReadinessChecks } from '../service/report-denial.ts';
 import type { ServiceGroup } from '../service/service-group.ts';
 
@@ -54,11 +56,11 @@ class RegistrationLifecycle implements OnApplicationBootstrap, BeforeApplication
       logger.warn(`the service is not registered yet: ${detail}`),
     );
     const onNodeChange = (warning: string): void => logger.warn(warning);
-    this.consul.services
-      .register(this.service, { ...options, onNodeChange, signal })
-      .catch((error: unknown) => {
+    registerUniquely(this.consul, this.service, { ...options, onNodeChange, signal }, systemClock).catch(
+      (error: unknown) => {
         if (!signal.aborted) logger.error(`the service is not registered: ${String(error)}`);
-      });
+      },
+    );
   }
 
   async beforeApplicationShutdown(): Promise<void> {

@@ -228,6 +228,13 @@ export class ServiceRegistration {
     this.onEnd();
   }
 
+  /** @internal Stops maintaining the entry without removing it, because another process has replaced it. */
+  abandon(): Promise<void> {
+    this.#isRegistered = false;
+    this.#left.clear();
+    return this.deregister();
+  }
+
   /** Reports health to the agent until the service is deregistered. */
   async #keep(): Promise<void> {
     const ttls = this.#ttlChecks.map(([, { ttlMs = TTL_MS }]) => ttlMs);

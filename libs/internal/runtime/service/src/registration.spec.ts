@@ -20,7 +20,7 @@ test('processes with one host name and port have a registration for each address
   const consul = { url: 'http://127.0.0.1:8500', token: undefined, tokenFile: undefined, tls: undefined };
   const registerAt = (advertise: string): string | undefined =>
     registrationOf('gateway', consul, { listen: '::', advertise, httpPort: 7301 }, new Readiness())?.service
-      .id;
+      .fallbackId;
   expect(registerAt('10.0.0.1')).not.toBe(registerAt('10.0.0.2'));
   expect(registerAt('10.0.0.1')).toBe(registerAt('10.0.0.1'));
 });

@@ -24,6 +24,8 @@ interface Registration extends ConsulLogin {
   readonly service: {
     /** @internal */
     readonly id?: string;
+    /** @internal */
+    readonly fallbackId?: string;
     readonly name: string;
     readonly address: string;
     readonly port: number;
@@ -43,11 +45,12 @@ export function registrationOf(
   if (consul === undefined) return undefined;
   const { listen, advertise: address = reachableAddress(listen), httpPort: port } = config;
   // Containers and cloned machines can share a host name, and processes on one machine can share port 0.
-  const id = [name, hostname(), address, port === 0 ? `process-${process.pid}` : port].join('-');
+  const uniqueId = [name, hostname(), address, port === 0 ? `process-${process.pid}` : port].join('-');
+  const ids = port === 0 ? { id: uniqueId } : { fallbackId: uniqueId };
   const checks = [{ kind: 'ttl', health: () => healthOf(readiness) }] as const;
   return {
     ...consul,
     readiness,
-    service: { id, name, address, port, checks, ...(meta && { meta }) },
+    service: { ...ids, name, address, port, checks, ...(meta && { meta }) },
   };
 }
