@@ -53,7 +53,8 @@ const MEASUREMENTS = HOST_INPUTS.filter(({ __name__: name }) => name !== 'ALERTS
 /** Values that make every rule about hosts fire. */
 function troubledValue({ __name__: name = '', mode, mountpoint }: Labels, age: number): number {
   if (mountpoint === REMOUNTED.mountpoint) return Number(age < 60);
-  if (/^up$|valid|readonly|sync_status|probe_success/.test(name) || mode === 'idle' || mode === 'iowait') return 0;
+  if (/^up$|valid|readonly|sync_status|probe_success/.test(name)) return 0;
+  if (mode === 'idle' || mode === 'iowait') return 0;
   if (/_error$|unit_state/.test(name)) return 1;
   if (/network_up/.test(name)) return Math.floor(age / 30) % 2;
   if (/_total$|vmstat|netstat|time_seconds/.test(name)) return (1_000 - age) * COUNTER_RATE;
