@@ -1,5 +1,6 @@
 export { evaluate, type EvaluateOptions, type QueryResult, type QueryValue } from './engine/evaluate.ts';
 export { EvaluationError, LimitError, ParseError } from './errors.ts';
+export type { Buckets, Histogram } from './histogram/histogram.ts';
 export { formatLabels, sortByLabels } from './labels.ts';
 export { acceptedValues, compileMatcher, METRIC_NAME, type Matcher, type MatchType } from './matcher.ts';
 export { MemorySource } from './memory-source.ts';

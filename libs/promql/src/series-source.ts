@@ -1,5 +1,6 @@
 /** The storage interface of the evaluator. */
 import type { Table } from '@ringwatch/top-k/internal';
+import type { Histogram } from './histogram/histogram.ts';
 import type { Matcher } from './matcher.ts';
 
 /**
@@ -16,6 +17,11 @@ export interface Series {
   readonly values: Float64Array;
   /** 1 for each sample that is a staleness marker. Undefined if the series has no marker. */
   readonly stale?: Uint8Array | undefined;
+  /**
+   * The histogram of each sample that is one. Such a sample has its count in `values`. Undefined if the
+   * series has only floats.
+   */
+  readonly histograms?: readonly (Histogram | undefined)[] | undefined;
   /**
    * The source has applied `SelectRequest.reduction`: the samples are its results, at the ends of the ranges.
    */

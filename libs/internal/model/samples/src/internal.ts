@@ -44,3 +44,13 @@ export {
   type ListedSamples,
 } from './key-lists/listed-samples.ts';
 export { decodeListedBatch, encodeListedBatch } from './key-lists/listed-wire.ts';
+export { DELTA, TEMPORALITY_LABEL } from './deltas.ts';
+export {
+  DEFAULT_HISTOGRAM_LIMITS,
+  fitHistogram,
+  HistogramWriter,
+  type HistogramLimits,
+} from './histograms/histogram-writer.ts';
+export { joinParts, type JoinedSamples, type PartSeries } from './histograms/join-parts.ts';
+export { isPartKey, parsePartKey, PART_LABEL } from './histograms/parts.ts';
+export { splitHistogram } from './histograms/split-histogram.ts';

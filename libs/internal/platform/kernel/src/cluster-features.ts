@@ -114,6 +114,10 @@ export const FEATURE_VERSIONS = {
   minuteBlocks: 11,
   /** The settings may have `rollupRetentionMs`. */
   rollupRetention: 11,
+  /** Native histograms are stored as parts, which earlier releases would return as floats. */
+  histograms: 11,
+  /** OTLP deltas are stored, whose rates earlier releases would compute as those of counters. */
+  deltas: 11,
 } as const;
 
 export type ClusterFeature = keyof typeof FEATURE_VERSIONS;
