@@ -1,4 +1,6 @@
 /** Native histograms without the evaluator, for ringwatch's own packages. It carries no promise. */
+export { addHistograms, scaleHistogram } from './histogram/arithmetic.ts';
+export { listBuckets, type Bucket } from './histogram/bounds.ts';
 export {
   CUSTOM_SCHEMA,
   NO_BUCKETS,
