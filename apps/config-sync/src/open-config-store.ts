@@ -38,6 +38,7 @@ export async function openConfigStore(
     hasRuleFiles: () => version.has('ruleFiles'),
     hasDropRules: () => version.has('dropRules'),
     hasPromotedAttributes: () => version.has('promotedAttributes'),
+    hasHistograms: () => version.has('histograms'),
     hasRollupRetention: () => version.has('rollupRetention'),
     hasBuckets: () => version.has('buckets'),
     checkSelector: parseSelector,

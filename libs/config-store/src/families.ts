@@ -135,6 +135,14 @@ export const brokerSettings = z
       description: 'OTLP resource attributes that become labels of every series of their resource',
       defaultText: 'none, apart from host.name',
     }),
+    histogramSchemaMax: z.number().int().min(-4).max(8).optional().meta({
+      description: 'The finest schema of a stored native histogram. Brokers merge the buckets of finer ones',
+      defaultText: '3',
+    }),
+    histogramBucketsMax: z.number().int().min(4).max(2_048).optional().meta({
+      description: 'The most buckets of a stored native histogram. Brokers lower the schema until it fits',
+      defaultText: '160',
+    }),
     limits: limits.partial().optional().describe('Overrides of the default ingest limits'),
   })
   .meta({ examples: [{ rawRetentionMs: 900_000, intervalMs: 1_000, limits: { metricsPerReportMax: 500 } }] });

@@ -27,6 +27,7 @@ import type { SettingsHolder } from '../settings.ts';
 import { BackfillController } from './backfill.controller.ts';
 import { HaPairsController } from './ha-pairs.controller.ts';
 import { IngestController } from './ingest.controller.ts';
+import { IngestFeatures } from './ingest-features.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
 import { OTLP_BYTES_MAX, OtlpController, PROMOTED_ATTRIBUTES } from './otlp.controller.ts';
 import { RemoteWriteController } from './remote-write.controller.ts';
@@ -110,6 +111,7 @@ export class IngestModule {
         { provide: CommitTick, useValue: new CommitTick(clock) },
         { provide: RecentDrops, useValue: drops },
         { provide: FairIngest, useValue: ingest },
+        { provide: IngestFeatures, useValue: new IngestFeatures(control, settings) },
         { provide: OTLP_BYTES_MAX, useValue: otlpBytesMax },
         { provide: PROMOTED_ATTRIBUTES, useValue: () => settings.promoteResourceAttributes },
         { provide: ResourceCollisions, useValue: new ResourceCollisions(clock) },

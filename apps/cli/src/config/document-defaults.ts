@@ -15,7 +15,7 @@ import {
   withDefaultSettings,
 } from '@ringwatch/config-store/internal';
 import { Failure, type ConfigApi, type DocumentId, type Status } from '@ringwatch/operator-client';
-import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { DEFAULT_HISTOGRAM_LIMITS, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 
 /** The sources of defaults outside a document. The defaults of an unknown source are left out. */
 export interface DefaultSources {
@@ -71,6 +71,8 @@ function defaultsOf(
         dropSeries: [],
         promoteResourceAttributes: [],
         rollupRetentionMs: ROLLUP_RETENTION_MS,
+        histogramSchemaMax: DEFAULT_HISTOGRAM_LIMITS.schemaMax,
+        histogramBucketsMax: DEFAULT_HISTOGRAM_LIMITS.bucketsMax,
         haPairs: value['haPairs'] === undefined ? undefined : { failoverMs: HA_FAILOVER_MS },
         nodeExporterAliases: broker?.nodeExporterAliases,
       };

@@ -26,6 +26,8 @@ export interface AlertRuleChecks {
   hasPromotedAttributes?(): Promise<boolean>;
   /** @internal As `isFinalised`, for version 11. If absent, the setting `rollupRetentionMs` is refused. */
   hasRollupRetention?(): Promise<boolean>;
+  /** @internal As `isFinalised`, for version 11. If absent, the settings of histograms are refused. */
+  hasHistograms?(): Promise<boolean>;
   /** @throws {Fault} for an invalid series selector. */
   checkSelector?(selector: string): unknown;
 }
@@ -70,6 +72,9 @@ export async function checkChange(
       throw oldCluster('the setting promoteResourceAttributes', 'promotedAttributes');
     if (settings.rollupRetentionMs !== undefined && (await checks?.hasRollupRetention?.()) !== true)
       throw oldCluster('the setting rollupRetentionMs', 'rollupRetention');
+    for (const name of ['histogramSchemaMax', 'histogramBucketsMax'] as const)
+      if (settings[name] !== undefined && (await checks?.hasHistograms?.()) !== true)
+        throw oldCluster(`the setting ${name}`, 'histograms');
   }
   if (family === 'storage-clusters' && valueOf(family, text).credentials !== undefined)
     await requireFinalised('a storage cluster with credentials', checks);

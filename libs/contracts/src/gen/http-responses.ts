@@ -1156,6 +1156,10 @@ export interface ConfigSyncResponses {
         readonly dropSeries?: ReadonlyArray<string>;
         /** OTLP resource attributes that become labels of every series of their resource */
         readonly promoteResourceAttributes?: ReadonlyArray<string>;
+        /** The finest schema of a stored native histogram. Brokers merge the buckets of finer ones */
+        readonly histogramSchemaMax?: number;
+        /** The most buckets of a stored native histogram. Brokers lower the schema until it fits */
+        readonly histogramBucketsMax?: number;
         /** Overrides of the default ingest limits */
         readonly limits?: {
           readonly hostIdBytesMax?: number;
@@ -1218,6 +1222,10 @@ export interface ConfigSyncResponses {
         readonly dropSeries?: ReadonlyArray<string>;
         /** OTLP resource attributes that become labels of every series of their resource */
         readonly promoteResourceAttributes?: ReadonlyArray<string>;
+        /** The finest schema of a stored native histogram. Brokers merge the buckets of finer ones */
+        readonly histogramSchemaMax?: number;
+        /** The most buckets of a stored native histogram. Brokers lower the schema until it fits */
+        readonly histogramBucketsMax?: number;
         /** Overrides of the default ingest limits */
         readonly limits?: {
           readonly hostIdBytesMax?: number;
@@ -1988,6 +1996,10 @@ export interface ConfigSyncResponses {
       readonly dropSeries?: ReadonlyArray<string>;
       /** OTLP resource attributes that become labels of every series of their resource */
       readonly promoteResourceAttributes?: ReadonlyArray<string>;
+      /** The finest schema of a stored native histogram. Brokers merge the buckets of finer ones */
+      readonly histogramSchemaMax?: number;
+      /** The most buckets of a stored native histogram. Brokers lower the schema until it fits */
+      readonly histogramBucketsMax?: number;
       /** Overrides of the default ingest limits */
       readonly limits?: {
         readonly hostIdBytesMax?: number;
@@ -2056,6 +2068,10 @@ export interface ConfigSyncResponses {
       readonly dropSeries?: ReadonlyArray<string>;
       /** OTLP resource attributes that become labels of every series of their resource */
       readonly promoteResourceAttributes?: ReadonlyArray<string>;
+      /** The finest schema of a stored native histogram. Brokers merge the buckets of finer ones */
+      readonly histogramSchemaMax?: number;
+      /** The most buckets of a stored native histogram. Brokers lower the schema until it fits */
+      readonly histogramBucketsMax?: number;
       /** Overrides of the default ingest limits */
       readonly limits?: {
         readonly hostIdBytesMax?: number;

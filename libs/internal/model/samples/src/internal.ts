@@ -51,6 +51,7 @@ export {
   HistogramWriter,
   type HistogramLimits,
 } from './histograms/histogram-writer.ts';
+export type { RequestHistograms } from './sample-request.ts';
 export { joinParts, type JoinedSamples, type PartSeries } from './histograms/join-parts.ts';
 export { isPartKey, parsePartKey, PART_LABEL } from './histograms/parts.ts';
 export { splitHistogram } from './histograms/split-histogram.ts';

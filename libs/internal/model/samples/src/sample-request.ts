@@ -21,6 +21,20 @@ export interface SampleRequest {
   readonly unsupportedMetrics?: Readonly<Partial<Record<UnsupportedKind, string>>>;
   /** Called for refused samples of `batch`. `position` is their start in the host, or 0 if unknown. */
   readonly onRefused?: (hostId: string, position: number, count: number) => void;
+  /** @internal The native histograms, from `HistogramWriter.finish`. The other fields cover only floats. */
+  readonly histograms?: RequestHistograms | undefined;
+}
+
+/** @internal The counts are of histogram samples, not of their cells. */
+export interface RequestHistograms {
+  /** Whole samples: the cells of each are consecutive, and end with its anchor. */
+  readonly batch: SampleBatch;
+  /** The samples in `batch`. */
+  readonly count: number;
+  /** The samples whose resolution was reduced. */
+  readonly reduced: number;
+  /** The samples that were refused before the write, and the fault of the first. */
+  readonly invalid: { readonly count: number; readonly first: Fault } | undefined;
 }
 
 /** The limit on a canonical series key, in bytes of UTF-8. */

@@ -35,6 +35,11 @@ export interface SampleResult {
   readonly refused: number;
   /** The fault of the first refused series. A retry would be refused too. */
   readonly firstFault?: Fault | undefined;
+  /**
+   * @internal The outcome of `SampleRequest.histograms`, in histogram samples. It includes the samples that
+   * the `HistogramWriter` refused. The other fields cover only floats.
+   */
+  readonly histograms?: Omit<SampleResult, 'histograms'> | undefined;
 }
 
 /** The state of one request. */

@@ -1,4 +1,7 @@
-/** Adds the histograms of one request to its batch. Every input format uses it. */
+/**
+ * Collects the histograms of one request. Every input format uses it. They are kept apart from the floats,
+ * which are therefore limited, stored and counted as if the request had no histograms.
+ */
 import { Fault } from '@ringwatch/kernel';
 import { preview } from '@ringwatch/metrics/internal';
 import {
@@ -8,8 +11,9 @@ import {
   type Buckets,
   type Histogram,
 } from '@ringwatch/promql/internal/histograms';
-import type { HostSamples } from '../sample-batch.ts';
-import type { RequestBudget } from '../sample-request.ts';
+import { SampleBatch } from '../sample-batch.ts';
+import { SAMPLE_KEY_BYTES_MAX, type RequestHistograms } from '../sample-request.ts';
+import { FIXED_CELLS, PART_CHARS_MAX } from './parts.ts';
 import { splitHistogram } from './split-histogram.ts';
 
 export interface HistogramLimits {
@@ -21,32 +25,71 @@ export interface HistogramLimits {
 
 export const DEFAULT_HISTOGRAM_LIMITS: HistogramLimits = { schemaMax: 3, bucketsMax: 160 };
 
-export class HistogramWriter {
-  /** The samples that were added. */
-  count = 0;
-  /** Those among them whose resolution was reduced. */
-  reduced = 0;
+/** The keys of one sample's cells, which must fit one message between brokers. */
+const SAMPLE_CHARS_MAX = 512 * 1024;
+/** Bounds the memory of a request. OpenTelemetry's batch of 8,192 points fits with 160 buckets each. */
+const REQUEST_MAX = { cells: 1_500_000, chars: 256 * 1024 * 1024 };
 
-  constructor(
-    private readonly limits: HistogramLimits,
-    private readonly budget: RequestBudget,
-  ) {}
+export class HistogramWriter {
+  readonly #batch = new SampleBatch();
+  #count = 0;
+  #reduced = 0;
+  #cells = 0;
+  #chars = 0;
+  #invalid: { count: number; readonly first: Fault } | undefined;
+
+  constructor(private readonly limits: HistogramLimits) {}
 
   /**
-   * Reduces a sample to the limits, and appends its cells.
-   * @param histogram its schema may be above 8, and must not be below -4.
-   * @returns the fault of a sample that is refused. Nothing is added then.
-   * @throws {Fault} if the request exceeds its budget.
+   * Reduces a sample to the limits, and adds its cells. A sample that does not fit is refused.
+   * @param key the canonical key of the histogram.
+   * @param histogram a valid histogram, whose schema may be above 8.
    */
-  add(host: HostSamples, key: string, timeMs: number, histogram: Histogram): Fault | undefined {
+  add(hostId: string, key: string, timeMs: number, histogram: Histogram): void {
     const fitted = fitHistogram(histogram, this.limits);
     const buckets = countBuckets(fitted);
-    if (buckets > this.limits.bucketsMax) return tooManyBucketsFault(key, buckets, this.limits);
-    this.budget.charge(1, key.length);
-    splitHistogram(host, key, timeMs, fitted);
-    this.count++;
-    if (fitted !== histogram) this.reduced++;
-    return undefined;
+    if (buckets > this.limits.bucketsMax) return this.refuse(key, () => tooManyBuckets(buckets, this.limits));
+    if (!this.#reserve(key, buckets + FIXED_CELLS)) return;
+    splitHistogram(this.#batch.of(hostId), key, timeMs, fitted);
+    if (fitted !== histogram) this.#reduced++;
+  }
+
+  /** Adds the staleness marker of a histogram's series. */
+  addStale(hostId: string, key: string, timeMs: number): void {
+    if (this.#reserve(key, 1)) this.#batch.of(hostId).add(key, timeMs, Number.NaN, true);
+  }
+
+  /** Counts a sample that is not stored. `createFault` is called only for the first one. */
+  refuse(key: string, createFault: () => Fault): void {
+    if (this.#invalid === undefined) {
+      const { code, detail, reason } = createFault();
+      const first = new Fault(code, `series ${preview(key, 300)}: ${detail}`, { reason });
+      this.#invalid = { count: 0, first };
+    }
+    this.#invalid.count++;
+  }
+
+  /** Returns the value of `SampleRequest.histograms`, which is undefined if the request has none. */
+  finish(): RequestHistograms | undefined {
+    if (this.#count === 0 && this.#invalid === undefined) return undefined;
+    return { batch: this.#batch, count: this.#count, reduced: this.#reduced, invalid: this.#invalid };
+  }
+
+  /** Counts a sample if it fits the limits on sizes, and otherwise refuses it. */
+  #reserve(key: string, cells: number): boolean {
+    const chars = cells * (key.length + PART_CHARS_MAX);
+    if (chars > SAMPLE_CHARS_MAX || !leavesRoomForPart(key)) {
+      this.refuse(key, () => keysTooLong(key, cells));
+      return false;
+    }
+    if (this.#cells + cells > REQUEST_MAX.cells || this.#chars + chars > REQUEST_MAX.chars) {
+      this.refuse(key, requestTooLarge);
+      return false;
+    }
+    this.#cells += cells;
+    this.#chars += chars;
+    this.#count++;
+    return true;
   }
 }
 
@@ -69,10 +112,28 @@ function countFilled({ counts }: Buckets): number {
   return filled;
 }
 
-function tooManyBucketsFault(key: string, buckets: number, { bucketsMax }: HistogramLimits): Fault {
+function leavesRoomForPart(key: string): boolean {
+  const bytesMax = SAMPLE_KEY_BYTES_MAX - PART_CHARS_MAX;
+  return key.length * 3 <= bytesMax || Buffer.byteLength(key) <= bytesMax;
+}
+
+function tooManyBuckets(buckets: number, { bucketsMax }: HistogramLimits): Fault {
   const problem = `the histogram has ${buckets} buckets that cannot be merged; the limit is ${bucketsMax}`;
-  const remedy = 'send fewer buckets, or raise the setting histogramBucketsMax';
-  return new Fault('invalid_argument', `series ${preview(key, 300)}: ${problem}; ${remedy}`, {
-    reason: 'histogram_too_large',
-  });
+  return tooLarge(`${problem}; send fewer buckets, or raise the setting histogramBucketsMax`);
+}
+
+function keysTooLong(key: string, cells: number): Fault {
+  const problem = `the histogram needs ${cells} series with keys of ${key.length + PART_CHARS_MAX} characters`;
+  const limits = `the limits are ${SAMPLE_KEY_BYTES_MAX} bytes each and ${SAMPLE_CHARS_MAX} characters in all`;
+  return tooLarge(`${problem}; ${limits}; drop or shorten a label`);
+}
+
+function tooLarge(detail: string): Fault {
+  return new Fault('invalid_argument', detail, { reason: 'histogram_too_large' });
+}
+
+function requestTooLarge(): Fault {
+  const limits = `${REQUEST_MAX.cells} stored values or ${REQUEST_MAX.chars} characters of series keys`;
+  const detail = `the histograms of the request need more than ${limits}; send smaller requests`;
+  return new Fault('invalid_argument', detail, { reason: 'too_many_samples' });
 }

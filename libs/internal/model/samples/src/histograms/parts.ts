@@ -10,6 +10,10 @@ export const SUM_PART = 'sum';
 export const LAYOUT_PART = 'layout';
 export const ZERO_PREFIX = 'zero:';
 export const BOUND_PREFIX = 'le:';
+/** The cells of a sample besides its buckets: the zero bucket, the sum, the layout and the anchor. */
+export const FIXED_CELLS = 4;
+/** The part label adds at most this to a key. A number has up to 25 characters. */
+export const PART_CHARS_MAX = 42;
 
 /** The label as a canonical key spells it, up to its value. */
 const PART_ITEM = `"${PART_LABEL}"="`;

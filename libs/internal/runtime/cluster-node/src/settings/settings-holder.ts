@@ -22,7 +22,11 @@ import { LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type StorageRouting } from '@ringwatch/partition';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
 import type { RetentionRules } from '@ringwatch/partition/internal';
-import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import {
+  DEFAULT_HISTOGRAM_LIMITS,
+  ROLLUP_RETENTION_MS,
+  type HistogramLimits,
+} from '@ringwatch/samples/internal';
 import { SettingsDocuments } from './settings-documents.ts';
 
 export interface Settings {
@@ -64,6 +68,7 @@ export class SettingsHolder {
   #haPairs: BrokerSettings['haPairs'];
   #dropSeries: readonly string[] | undefined;
   #promoteResourceAttributes: readonly string[] | undefined;
+  #histogramLimits = DEFAULT_HISTOGRAM_LIMITS;
   readonly #listeners: (() => void)[] = [];
 
   /** @param isShared whether reports go to Redis. The embedded store ignores the layouts of routes. */
@@ -109,6 +114,11 @@ export class SettingsHolder {
 
   get promoteResourceAttributes(): readonly string[] | undefined {
     return this.#promoteResourceAttributes;
+  }
+
+  /** @internal Returns undefined if a cluster of this version does not store native histograms. */
+  histogramLimitsAt(clusterVersion: number): HistogramLimits | undefined {
+    return hasFeature(clusterVersion, 'histograms') ? this.#histogramLimits : undefined;
   }
 
   /** Returns the document of a bucket, if there is one. */
@@ -276,6 +286,10 @@ export class SettingsHolder {
     this.#haPairs = document.haPairs;
     this.#dropSeries = document.dropSeries;
     this.#promoteResourceAttributes = document.promoteResourceAttributes;
+    this.#histogramLimits = {
+      schemaMax: document.histogramSchemaMax ?? DEFAULT_HISTOGRAM_LIMITS.schemaMax,
+      bucketsMax: document.histogramBucketsMax ?? DEFAULT_HISTOGRAM_LIMITS.bucketsMax,
+    };
     this.#routes = this.inForce
       .list('routes')
       .map(({ key, value }) => ({ key, ...value, matches: compileGlob(value.hosts) }))
