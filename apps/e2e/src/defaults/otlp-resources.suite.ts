@@ -10,7 +10,7 @@ import { appMain } from '../system.ts';
 import { sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 30_000, interval: 200 };
-const GUIDE = readFileSync(new URL('../../../../docs/guides/prometheus.md', import.meta.url), 'utf8');
+const GUIDE = readFileSync(new URL('../../../../docs/guides/opentelemetry.md', import.meta.url), 'utf8');
 const [ASSIGNMENT = ''] = /promoteResourceAttributes=\[[^\]]*\]/.exec(GUIDE) ?? [];
 
 test("pods collide until the guide's command promotes their attributes", async () => {

@@ -1,4 +1,4 @@
-/** The snippets of the guide "Use ringwatch with Prometheus" work with the real senders. */
+/** The snippets of the guides to Prometheus and OpenTelemetry work with the real senders. */
 // @module-tag prometheus
 // @module-tag victoria-metrics
 import { mkdtempSync, readFileSync } from 'node:fs';
@@ -12,7 +12,9 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import * as services from '../../../../tools/services/index.mjs';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 
-const GUIDE = readFileSync(new URL('../../../../docs/guides/prometheus.md', import.meta.url), 'utf8');
+const GUIDES = ['prometheus.md', 'opentelemetry.md']
+  .map((page) => readFileSync(new URL(`../../../../docs/guides/${page}`, import.meta.url), 'utf8'))
+  .join('\n');
 const PATIENCE = { timeout: 90_000, interval: 500 };
 let broker: ChildApp;
 let snippets: string[];
@@ -20,7 +22,7 @@ let snippets: string[];
 beforeAll(async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-guide-'));
   broker = (await BrokerCluster.start(1, folder, ['--partitions', '2'])).brokers[0] as ChildApp;
-  const localised = GUIDE.replaceAll('http://127.0.0.1:7101', broker.http);
+  const localised = GUIDES.replaceAll('http://127.0.0.1:7101', broker.http);
   snippets = Array.from(localised.matchAll(/```\w+\n(.*?)```/gs), ([, text]) => text as string);
 });
 
@@ -55,7 +57,8 @@ test('Prometheus and vmagent forward their scrapes', { timeout: 180_000 }, async
 });
 
 test('the OpenTelemetry SDK finds the broker through its environment', async () => {
-  for (const [, name, value] of (snippets[3] ?? '').matchAll(/export (\w+)='?([^'\n]+)/g))
+  const variables = snippets.find((snippet) => snippet.startsWith('export OTEL_')) ?? '';
+  for (const [, name, value] of variables.matchAll(/export (\w+)='?([^'\n]+)/g))
     vi.stubEnv(name as string, value);
   onTestFinished(() => void vi.unstubAllEnvs());
   expect(process.env['OTEL_EXPORTER_OTLP_METRICS_ENDPOINT']).toContain(broker.http);

@@ -1,6 +1,6 @@
 /**
  * Translates OpenTelemetry names as Prometheus 3 does with its default strategy,
- * `UnderscoreEscapingWithSuffixes`. The rules are in docs/reference/otlp.md.
+ * `UnderscoreEscapingWithSuffixes`. The rules are in docs/guides/opentelemetry.md.
  */
 
 const UNITS = new Map(

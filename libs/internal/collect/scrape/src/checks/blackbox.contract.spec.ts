@@ -1,5 +1,5 @@
 /**
- * Compares checks with a real blackbox exporter. docs/reference/checks.md lists the differences.
+ * Compares checks with a real blackbox exporter. docs/guides/checks.md lists the differences.
  * @module-tag blackbox-exporter
  */
 import type { RequestListener } from 'node:http';
