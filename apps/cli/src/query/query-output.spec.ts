@@ -52,3 +52,21 @@ test('a table may have more rows than a call may have arguments', () => {
     150_002,
   );
 });
+
+test('a histogram has its count, its sum and its buckets, in time order with the floats', () => {
+  const buckets = [
+    [1, '-2', '-1', '1'],
+    [3, '-0.1', '0.1', '2'],
+    [0, '1', '2', '3'],
+  ] as const;
+  const histogram = [1, { count: '6', sum: '2.5', buckets }] as const;
+  const text = '{count:6, sum:2.5, [-2,-1):1, [-0.1,0.1]:2, (1,2]:3}';
+  expect(tableText({ resultType: 'vector', result: [{ metric: {}, histogram }] })).toContain(`Z  ${text}\n`);
+  const result = [
+    { metric: {}, values: [[2, '7'] as const], histograms: [histogram] },
+    { metric: {}, histograms: [[3, { count: '0', sum: '0' }] as const] },
+  ];
+  expect(csv({ resultType: 'matrix', result })).toBe(
+    `timestamp,value\n1,"${text}"\n2,7\n3,"{count:0, sum:0}"\n`,
+  );
+});

@@ -1,7 +1,9 @@
 /** Formats a PromQL result with one column per label and one row per sample. */
 import {
+  formatHistogram,
   labelColumns,
   labelValues,
+  listSamples,
   resultHeader,
   seriesOfResult,
   type QueryData,
@@ -12,9 +14,13 @@ import { table } from '../cluster-view.ts';
 export function tableText(data: QueryData): string {
   const series = seriesOfResult(data);
   const names = labelColumns(series);
-  const rows = series.flatMap(({ metric, values }) => {
-    const cells = labelValues(metric, names).map(tableCell);
-    return values.map(([seconds, value]) => [...cells, isoTime(seconds), tableCell(value)]);
+  const rows = series.flatMap((one) => {
+    const cells = labelValues(one.metric, names).map(tableCell);
+    return listSamples(one, formatHistogram).map(([seconds, value]) => [
+      ...cells,
+      isoTime(seconds),
+      tableCell(value),
+    ]);
   });
   return table([resultHeader(names).map(tableCell), ...rows]);
 }

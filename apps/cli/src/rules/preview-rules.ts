@@ -1,7 +1,7 @@
 /** `ringwatch rules preview`: replays rules over the results of a gateway's range queries. */
 import { existsSync } from 'node:fs';
 import { BUILT_IN_RULES, previewRule, ruleOf, type Firing, type Rule } from '@ringwatch/alerting';
-import { seriesOfResult } from '@ringwatch/kernel/internal/text';
+import { listSamples, seriesOfResult } from '@ringwatch/kernel/internal/text';
 import {
   asLines,
   EXIT,
@@ -85,9 +85,9 @@ async function previewThrough(gateway: BrokerApi, rule: Rule, range: Range): Pro
       throw new Failure(`the preview of ${rule.name} failed: ${message}`, exitCode);
     });
     for (const warning of response.warnings ?? []) warnings.add(warning);
-    return seriesOfResult(response.data).map(({ metric, values }) => ({
-      labels: metric,
-      points: values.map(
+    return seriesOfResult(response.data).map((series) => ({
+      labels: series.metric,
+      points: listSamples(series, ({ count }) => count).map(
         ([seconds, text]) => [seconds * 1_000, parseSampleValue(text) ?? Number.NaN] as const,
       ),
     }));

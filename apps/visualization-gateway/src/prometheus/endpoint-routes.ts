@@ -49,7 +49,11 @@ const labelPath = z.object({ name: z.string().describe('A label name, literal or
 const success = z
   .object({
     status: z.literal('success'),
-    data: z.unknown().describe('The result, as in the Prometheus HTTP API'),
+    data: z
+      .unknown()
+      .describe(
+        'The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms',
+      ),
     warnings: z.array(z.string()).optional().describe('Missing data, truncation and evaluation warnings'),
     infos: z.array(z.string()).optional(),
     explain,

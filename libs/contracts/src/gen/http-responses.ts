@@ -3611,7 +3611,7 @@ export interface GatewayResponses {
   };
   readonly prometheusQuery: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3623,7 +3623,7 @@ export interface GatewayResponses {
   };
   readonly prometheusQueryPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3635,7 +3635,7 @@ export interface GatewayResponses {
   };
   readonly prometheusQueryRange: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3647,7 +3647,7 @@ export interface GatewayResponses {
   };
   readonly prometheusQueryRangePost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3659,7 +3659,7 @@ export interface GatewayResponses {
   };
   readonly prometheusSeries: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3671,7 +3671,7 @@ export interface GatewayResponses {
   };
   readonly prometheusSeriesPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3683,7 +3683,7 @@ export interface GatewayResponses {
   };
   readonly prometheusLabels: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3695,7 +3695,7 @@ export interface GatewayResponses {
   };
   readonly prometheusLabelsPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3707,7 +3707,7 @@ export interface GatewayResponses {
   };
   readonly prometheusLabelValues: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3719,7 +3719,7 @@ export interface GatewayResponses {
   };
   readonly prometheusLabelValuesPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3731,7 +3731,7 @@ export interface GatewayResponses {
   };
   readonly prometheusMetadata: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3743,7 +3743,7 @@ export interface GatewayResponses {
   };
   readonly prometheusMetadataPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3755,7 +3755,7 @@ export interface GatewayResponses {
   };
   readonly prometheusFormatQuery: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3767,7 +3767,7 @@ export interface GatewayResponses {
   };
   readonly prometheusFormatQueryPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3779,7 +3779,7 @@ export interface GatewayResponses {
   };
   readonly prometheusParseQuery: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3791,7 +3791,7 @@ export interface GatewayResponses {
   };
   readonly prometheusParseQueryPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3803,7 +3803,7 @@ export interface GatewayResponses {
   };
   readonly prometheusQueryExemplars: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3815,7 +3815,7 @@ export interface GatewayResponses {
   };
   readonly prometheusQueryExemplarsPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3827,7 +3827,7 @@ export interface GatewayResponses {
   };
   readonly prometheusRules: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3839,7 +3839,7 @@ export interface GatewayResponses {
   };
   readonly prometheusRulesPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3851,7 +3851,7 @@ export interface GatewayResponses {
   };
   readonly prometheusAlerts: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3863,7 +3863,7 @@ export interface GatewayResponses {
   };
   readonly prometheusAlertsPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3875,7 +3875,7 @@ export interface GatewayResponses {
   };
   readonly prometheusTargets: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3887,7 +3887,7 @@ export interface GatewayResponses {
   };
   readonly prometheusTargetsPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3899,7 +3899,7 @@ export interface GatewayResponses {
   };
   readonly prometheusTargetMetadata: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3911,7 +3911,7 @@ export interface GatewayResponses {
   };
   readonly prometheusTargetMetadataPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3923,7 +3923,7 @@ export interface GatewayResponses {
   };
   readonly prometheusScrapePools: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3935,7 +3935,7 @@ export interface GatewayResponses {
   };
   readonly prometheusScrapePoolsPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3947,7 +3947,7 @@ export interface GatewayResponses {
   };
   readonly prometheusNotifications: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3959,7 +3959,7 @@ export interface GatewayResponses {
   };
   readonly prometheusNotificationsPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3971,7 +3971,7 @@ export interface GatewayResponses {
   };
   readonly prometheusWalReplay: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3983,7 +3983,7 @@ export interface GatewayResponses {
   };
   readonly prometheusWalReplayPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -3995,7 +3995,7 @@ export interface GatewayResponses {
   };
   readonly prometheusAlertmanagers: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4007,7 +4007,7 @@ export interface GatewayResponses {
   };
   readonly prometheusAlertmanagersPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4019,7 +4019,7 @@ export interface GatewayResponses {
   };
   readonly prometheusConfig: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4031,7 +4031,7 @@ export interface GatewayResponses {
   };
   readonly prometheusConfigPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4043,7 +4043,7 @@ export interface GatewayResponses {
   };
   readonly prometheusFlags: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4055,7 +4055,7 @@ export interface GatewayResponses {
   };
   readonly prometheusFlagsPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4067,7 +4067,7 @@ export interface GatewayResponses {
   };
   readonly prometheusRuntimeInfo: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4079,7 +4079,7 @@ export interface GatewayResponses {
   };
   readonly prometheusRuntimeInfoPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4091,7 +4091,7 @@ export interface GatewayResponses {
   };
   readonly prometheusTsdbStatus: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4103,7 +4103,7 @@ export interface GatewayResponses {
   };
   readonly prometheusTsdbStatusPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4115,7 +4115,7 @@ export interface GatewayResponses {
   };
   readonly prometheusBuildInfo: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;
@@ -4127,7 +4127,7 @@ export interface GatewayResponses {
   };
   readonly prometheusBuildInfoPost: {
     readonly status: "success";
-    /** The result, as in the Prometheus HTTP API */
+    /** The result, as in the Prometheus HTTP API. Native histograms are in histogram or histograms */
     readonly data: unknown;
     /** Missing data, truncation and evaluation warnings */
     readonly warnings?: ReadonlyArray<string>;

@@ -7,12 +7,16 @@ export { parseJson, parseJsonLines, type JsonOptions } from './parse-json.ts';
 export { parseSize, SIZE_FORMS } from './parse-size.ts';
 export { parseTime, TIME_FORMS } from './parse-time.ts';
 export {
+  formatHistogram,
   labelColumns,
   labelValues,
+  listSamples,
   resultCsvLines,
   resultHeader,
   seriesOfResult,
+  type QueryBucket,
   type QueryData,
+  type QueryHistogram,
   type QuerySeries,
 } from './query-table.ts';
 export { jsonDiff, type FieldChange } from './json-diff.ts';

@@ -5,19 +5,44 @@ type Labels = Readonly<Record<string, string>>;
 /** The value is text, because JSON has no `NaN` or `+Inf`. */
 type Sample = readonly [seconds: number, value: string];
 
+/** The bucket includes its upper bound with rule 0, its lower bound with 1, neither with 2, and both with 3. */
+export type QueryBucket = readonly [rule: 0 | 1 | 2 | 3, lower: string, upper: string, count: string];
+
+export interface QueryHistogram {
+  readonly count: string;
+  readonly sum: string;
+  /** The non-empty buckets, in ascending order. */
+  readonly buckets?: readonly QueryBucket[];
+}
+
+type HistogramSample = readonly [seconds: number, histogram: QueryHistogram];
+
 export interface QuerySeries {
   readonly metric: Labels;
+  /** The float samples. */
   readonly values: readonly Sample[];
+  readonly histograms?: readonly HistogramSample[];
 }
+
+/** It has either a value or a histogram. */
+interface VectorItem {
+  readonly metric: Labels;
+  readonly value?: Sample;
+  readonly histogram?: HistogramSample;
+}
+
+/** A series of histograms has no `values`. */
+type MatrixItem = Omit<QuerySeries, 'values'> & Partial<Pick<QuerySeries, 'values'>>;
 
 /** The `data` of a Prometheus API response. */
 export type QueryData =
   | { readonly resultType: 'scalar' | 'string'; readonly result: Sample }
-  | { readonly resultType: 'vector'; readonly result: readonly { metric: Labels; value: Sample }[] }
-  | { readonly resultType: 'matrix'; readonly result: readonly QuerySeries[] };
+  | { readonly resultType: 'vector'; readonly result: readonly VectorItem[] }
+  | { readonly resultType: 'matrix'; readonly result: readonly MatrixItem[] };
 
 const METRIC_NAME = '__name__';
 const SAMPLE_COLUMNS = ['timestamp', 'value'];
+const BRACKETS = ['(]', '[)', '()', '[]'] as const;
 const NUMBER = /^[+-]?(?:Inf|\d+(?:\.\d+)?(?:e[+-]?\d+)?)$/;
 
 /** Yields the header, and then the rows of each series. Timestamps are Unix seconds. */
@@ -28,18 +53,44 @@ export function* resultCsvLines(data: QueryData): Generator<string> {
   const valueCell = (value: string): string =>
     data.resultType !== 'string' && NUMBER.test(value) ? value.replace(/^\+/, '') : spreadsheetCell(value);
   yield `${resultHeader(names).map(spreadsheetCell).join(',')}\n`;
-  for (const { metric, values } of series) {
-    const cells = labelValues(metric, names).map(spreadsheetCell);
-    yield values.map(([seconds, value]) => `${[...cells, seconds, valueCell(value)].join(',')}\n`).join('');
+  for (const one of series) {
+    const cells = labelValues(one.metric, names).map(spreadsheetCell);
+    yield listSamples(one, formatHistogram)
+      .map(([seconds, value]) => `${[...cells, seconds, valueCell(value)].join(',')}\n`)
+      .join('');
   }
 }
 
 /** Returns any result as a list of series. A scalar or a string is one series without labels. */
 export function seriesOfResult(data: QueryData): readonly QuerySeries[] {
-  if (data.resultType === 'matrix') return data.result;
+  if (data.resultType === 'matrix')
+    return data.result.map((item) => ({ ...item, values: item.values ?? [] }));
   if (data.resultType === 'vector')
-    return data.result.map(({ metric, value }) => ({ metric, values: [value] }));
+    return data.result.map(({ metric, value, histogram }) => ({
+      metric,
+      values: value === undefined ? [] : [value],
+      ...(histogram !== undefined && { histograms: [histogram] }),
+    }));
   return [{ metric: {}, values: [data.result] }];
+}
+
+/** Returns the float and the histogram samples in time order. `toText` gives the value of a histogram. */
+export function listSamples(
+  { values, histograms }: QuerySeries,
+  toText: (histogram: QueryHistogram) => string,
+): readonly Sample[] {
+  if (histograms === undefined) return values;
+  const texts = histograms.map(([seconds, histogram]): Sample => [seconds, toText(histogram)]);
+  return [...values, ...texts].sort(([a], [b]) => a - b);
+}
+
+/** Returns a text such as `{count:3, sum:2.5, (0.5,1]:3}`. */
+export function formatHistogram({ count, sum, buckets = [] }: QueryHistogram): string {
+  const texts = buckets.map(([rule, lower, upper, observations]) => {
+    const [opening, closing] = BRACKETS[rule];
+    return `${opening}${lower},${upper}${closing}:${observations}`;
+  });
+  return `{${[`count:${count}`, `sum:${sum}`, ...texts].join(', ')}}`;
 }
 
 /** Returns the label names of all series. The metric name comes first, and the others follow in order. */

@@ -1,7 +1,7 @@
 /** Replays a draft of an alerting rule over past data, as `ringwatch rules preview` does. */
 import { checkRuleDocument, previewRule, ruleOf, type PreviewSeries } from '@ringwatch/alerting';
 import { Fault } from '@ringwatch/kernel';
-import { seriesOfResult, type QueryData } from '@ringwatch/kernel/internal/text';
+import { listSamples, seriesOfResult, type QueryData } from '@ringwatch/kernel/internal/text';
 import { parseSampleValue } from '@ringwatch/promql';
 import type { PreviewBody, PreviewResponse } from './preview-schemas.ts';
 
@@ -53,8 +53,10 @@ function decodeSeries(data: QueryData): PreviewSeries[] {
     const detail = `cannot preview the rule: more than ${SERIES_MAX} series meet its condition; ${remedy}`;
     throw new Fault('out_of_range', detail, { reason: 'preview_limit' });
   }
-  return series.map(({ metric, values }) => ({
-    labels: metric,
-    points: values.map(([seconds, text]) => [seconds * 1_000, parseSampleValue(text) ?? Number.NaN] as const),
+  return series.map((one) => ({
+    labels: one.metric,
+    points: listSamples(one, ({ count }) => count).map(
+      ([seconds, text]) => [seconds * 1_000, parseSampleValue(text) ?? Number.NaN] as const,
+    ),
   }));
 }

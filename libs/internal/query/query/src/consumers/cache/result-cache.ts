@@ -8,6 +8,7 @@
  * 3. The key includes the caller's scope.
  * 4. A result with gaps, staleness, warnings or infos is never cached, because those describe a whole range.
  *    Only the notice of the rollups' resolution is known to belong to the expired steps.
+ * 5. A result with a histogram is never cached, because an entry holds only floats.
  *
  * Tested against uncached queries in cache-model.spec.ts.
  */
@@ -104,7 +105,7 @@ export class ResultCache {
       const result = await evaluate(range);
       context.resetSeries();
       hasNotice ||= result.infos.includes(RESOLUTION_NOTICE);
-      if (result.warnings.length > 0 || result.infos.some((info) => info !== RESOLUTION_NOTICE)) {
+      if (!isCacheable(result)) {
         this.#count(lookup, 0);
         if (first === 0 && last === plan.steps - 1) return result;
         context.resetSamples();
@@ -172,6 +173,11 @@ export class ResultCache {
       });
     }
   }
+}
+
+function isCacheable({ value, warnings, infos }: QueryResult): boolean {
+  if (warnings.length > 0 || infos.some((info) => info !== RESOLUTION_NOTICE)) return false;
+  return 'series' in value && value.series.every(({ histograms }) => histograms === undefined);
 }
 
 /** The times whose data may have expired since any entry was evaluated. Rollups replace whole hours. */

@@ -9,7 +9,9 @@ import {
 import { derivedOf, intern } from '@ringwatch/promql/internal';
 import type { Steps } from '@ringwatch/series-index';
 import { pointText } from '@ringwatch/top-k/internal';
+import { floatsOf } from '../../model/float-samples.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
+import { formatHistogramSample } from './histogram-json.ts';
 import { PieceBuffer } from './piece-buffer.ts';
 import { formatValues } from './sample-text.ts';
 
@@ -67,9 +69,14 @@ export class JsonWriter {
       const some = all.slice(from, from + ITEMS_PER_STEP);
       const texts = formatValues(some.map(({ values }) => values[0] as number));
       let work = 0;
-      some.forEach(({ labels }, i) => {
+      some.forEach(({ labels, timestamps, histograms }, i) => {
         const opening = from + i === 0 ? '{"metric":' : ',{"metric":';
-        const text = `${opening}${labelsJson(labels)}${prefix}${texts[i]}"]}`;
+        const histogram = histograms?.[0];
+        const sample =
+          histogram === undefined
+            ? `${prefix}${texts[i]}"]`
+            : `,"histogram":${formatHistogramSample(timestamps[0] as number, histogram)}`;
+        const text = `${opening}${labelsJson(labels)}${sample}}`;
         this.write(text);
         work += 2 * SAMPLE_WORK + (text.length >> 4);
       });
@@ -82,16 +89,33 @@ export class JsonWriter {
     this.write('[');
     for (const [i, series] of all.entries()) {
       const labels = labelsJson(series.labels);
-      this.write(`${i === 0 ? '' : ','}{"metric":${labels},"values":[`);
-      for (let from = 0; from < series.values.length; from += SAMPLES_PER_STEP) {
-        const timestamps = series.timestamps.subarray(from, from + SAMPLES_PER_STEP);
-        const values = series.values.subarray(from, from + SAMPLES_PER_STEP);
+      const floats = series.histograms === undefined ? series : floatsOf(series);
+      const hasHistograms = floats.values.length < series.values.length;
+      const hasValues = !hasHistograms || floats.values.length > 0;
+      this.write(`${i === 0 ? '' : ','}{"metric":${labels}${hasValues ? ',"values":[' : ''}`);
+      for (let from = 0; from < floats.values.length; from += SAMPLES_PER_STEP) {
+        const timestamps = floats.timestamps.subarray(from, from + SAMPLES_PER_STEP);
+        const values = floats.values.subarray(from, from + SAMPLES_PER_STEP);
         const points = pointText(timestamps, values, formatSampleValue);
         // The first pair needs no comma.
         this.#buffer.writeBytes(from === 0 ? points.subarray(1) : points);
         yield (1 + values.length) * SAMPLE_WORK + (labels.length >> 4);
       }
-      this.write(']}');
+      if (hasValues) this.write(']');
+      if (hasHistograms) yield* this.#histograms(series);
+      this.write('}');
+    }
+    this.write(']');
+  }
+
+  *#histograms({ timestamps, histograms = [] }: Series): Steps<void> {
+    let opening = ',"histograms":[';
+    for (const [row, histogram] of histograms.entries()) {
+      if (histogram === undefined) continue;
+      const text = formatHistogramSample(timestamps[row] as number, histogram);
+      this.write(opening + text);
+      opening = ',';
+      yield SAMPLE_WORK + text.length;
     }
     this.write(']');
   }
