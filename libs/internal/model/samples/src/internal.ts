@@ -53,5 +53,5 @@ export {
 } from './histograms/histogram-writer.ts';
 export type { RequestHistograms } from './sample-request.ts';
 export { joinParts, type JoinedSamples, type PartSeries } from './histograms/join-parts.ts';
-export { isPartKey, parsePartKey, PART_LABEL } from './histograms/parts.ts';
+export { isPartKey, LAYOUT_PART, parsePartKey, PART_LABEL } from './histograms/parts.ts';
 export { splitHistogram } from './histograms/split-histogram.ts';

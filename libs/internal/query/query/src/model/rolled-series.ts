@@ -13,6 +13,8 @@ import { isForCounters, type RollupUse } from './rollup-request.ts';
 /** The estimated size of a decoded rollup. */
 const ROLLUP_BYTES = 300;
 const SAMPLE_BYTES = 16;
+/** The size of a histogram without its buckets, in samples. */
+const HISTOGRAM_CELLS = 20;
 
 const decoded = createRowRollup();
 
@@ -57,8 +59,15 @@ export function neededRollups({ timestamps, rolled }: RolledSeries): readonly Ro
   });
 }
 
-export function bytesOfSeries({ values, rolled, condensed = [] }: Omit<KeyedSeries, 'key'>): number {
-  const cells = condensed.reduce((sum, run) => sum + run.values.length, values.length);
+export function bytesOfSeries({
+  values,
+  rolled,
+  condensed = [],
+  histograms,
+}: Omit<KeyedSeries, 'key'>): number {
+  let cells = condensed.reduce((sum, run) => sum + run.values.length, values.length);
+  for (const one of histograms ?? [])
+    if (one !== undefined) cells += HISTOGRAM_CELLS + one.positive.counts.length + one.negative.counts.length;
   return SAMPLE_BYTES * cells + ROLLUP_BYTES * (rolled?.rollups.length ?? 0);
 }
 

@@ -6,12 +6,15 @@ import { ALIAS_SOURCE } from '../sources/aliases/alias-source.ts';
 import { createBatch, type Batch } from '../sources/batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
 import type { BatchStream, Feedback, Listing, ListRequest, Reach, SeriesRequest } from '../sources/source.ts';
+import { HistogramJoiner, type WarningSink } from './histogram-joiner.ts';
 import { Planner } from './planner.ts';
 import { SeriesJoiner, type SelectionObserver } from './series-joiner.ts';
 
 export interface DistinctOptions extends SelectionObserver, Pick<Feedback, 'condenserOf'> {
   /** Returns false for a stored series that the query must not see. It does not count towards the limit. */
   readonly filter?: ((hostId: string, labels: Labels) => boolean) | undefined;
+  /** Is told of the samples of histograms that are omitted. */
+  readonly warn?: WarningSink | undefined;
 }
 
 /** Yields the series as they are stored. The caller counts them, if it holds them. */
@@ -21,7 +24,7 @@ export function select(context: QueryContext, request: SeriesRequest, feedback?:
 
 /**
  * Yields the stored series and then the derived series, with each label set once. Timestamps are
- * milliseconds.
+ * milliseconds. A native histogram is one series, with `histograms`.
  * @throws {Fault} when the query passes one of its limits.
  */
 export async function* selectDistinct(
@@ -35,10 +38,12 @@ export async function* selectDistinct(
   const joiner = new SeriesJoiner(context, derived.includes(ALIAS_SOURCE), options);
   // A reported `up` is only an input of the computed `up`.
   const withoutUp: SeriesRequest = { ...request, reportedUp: 'excluded' };
+  const histograms = new HistogramJoiner(context, withoutUp, options.warn);
+  const addStored = (batches: readonly Batch[]): Batch[] =>
+    joiner.addStored(filter === undefined ? batches : batches.map((batch) => filterBatch(batch, filter)));
   for await (const batches of select(context, withoutUp, { condenserOf }))
-    yield joiner.addStored(
-      filter === undefined ? batches : batches.map((batch) => filterBatch(batch, filter)),
-    );
+    yield addStored(histograms.add(batches));
+  if (!histograms.isEmpty) yield addStored(await histograms.finish());
   for (const source of request.origin === 'imported' ? [] : derived)
     for await (const batches of new Planner(context, withoutUp).select([source]))
       yield joiner.addDerived(batches);

@@ -6,5 +6,8 @@
  */
 export class ClaimLost extends Error {}
 
-/** Thrown when a condensed series has more data in that time, or a minute block is unreadable. */
+/**
+ * Thrown when a condensed series has more data in that time, a minute block is unreadable, or a source has
+ * summarised a histogram or a delta series.
+ */
 export class SamplesNeeded extends Error {}

@@ -4,7 +4,7 @@ import type { Sources } from './source.ts';
 
 export interface QueryContextOptions extends SourceContextOptions {
   readonly sources: Sources;
-  /** True if no source may condense samples. */
+  /** True if no source may condense stored samples, or replace them with rollups. */
   readonly needsSamples?: boolean;
 }
 

@@ -37,10 +37,13 @@ export function evaluateStored(
   const result = pushesDown
     ? pushDown(query, expression, context, options, owners)
     : evaluate(expression, options);
-  return result.catch((error: unknown) => {
-    if (!(error instanceof LimitError)) throw error;
-    throw limitFault(context.limits, error.limit, error.needed, error.factor);
-  });
+  return result.then(
+    (evaluated) => source.annotate(evaluated),
+    (error: unknown) => {
+      if (!(error instanceof LimitError)) throw error;
+      throw limitFault(context.limits, error.limit, error.needed, error.factor);
+    },
+  );
 }
 
 async function pushDown(

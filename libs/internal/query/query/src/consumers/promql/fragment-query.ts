@@ -45,7 +45,7 @@ export async function runFragmentQuery(query: FragmentQuery, whole: QueryContext
   const options = { ...context.evaluationOptions, source, time, lookbackMs };
   const annotations = await evaluateFragment(expression, query, options, sink);
   return {
-    ...annotations,
+    ...source.annotate(annotations),
     pieces: rows.finish(),
     targets: targets.encode(),
     series: context.seriesRead,

@@ -3,6 +3,7 @@ import { InputFilter } from '@ringwatch/alerting/internal';
 import type {
   Expression,
   Matcher,
+  QueryResult,
   SelectRequest,
   Series,
   SeriesSource,
@@ -13,11 +14,13 @@ import { HOUR_MS, SYSTEM_JOB } from '@ringwatch/samples/internal';
 import { Condenser, type RangeFunction } from '@ringwatch/top-k/internal';
 import { rollupRequestOf, type RollupRequest } from '../../model/rollup-request.ts';
 import type { StoredQuery } from '../../port/fragment-batch.ts';
+import type { WarningSink } from '../../select/histogram-joiner.ts';
 import { selectDistinct, type DistinctOptions } from '../../select/select.ts';
 import type { SelectionObserver } from '../../select/series-joiner.ts';
 import { createBatch, type Batch, type SampleBatch } from '../../sources/batch.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { SeriesRequest } from '../../sources/source.ts';
+import { DeltaRates } from './delta-rates.ts';
 import { CondensedJoiner } from './join-condensed.ts';
 import { reduceRollups } from './reduce-rollups.ts';
 import {
@@ -41,6 +44,9 @@ export interface SourceOptions
 }
 
 export class StoredSeries implements SeriesSource {
+  /** The first warning of each kind. */
+  readonly #warnings = new Map<string, string>();
+
   /** @param scope the host id patterns that the caller may read; undefined for all hosts. */
   constructor(
     private readonly context: QueryContext,
@@ -61,6 +67,16 @@ export class StoredSeries implements SeriesSource {
     );
   }
 
+  /** Adds the warnings of all selections to those of the evaluator. */
+  annotate<T extends Pick<QueryResult, 'warnings'>>(result: T): T {
+    if (this.#warnings.size === 0) return result;
+    return { ...result, warnings: [...new Set([...result.warnings, ...this.#warnings.values()])] };
+  }
+
+  readonly #warn: WarningSink = (kind, text) => {
+    if (!this.#warnings.has(kind)) this.#warnings.set(kind, text);
+  };
+
   async *#read<T>(
     request: SelectRequest,
     unpack: (batch: SampleBatch) => readonly T[],
@@ -72,13 +88,16 @@ export class StoredSeries implements SeriesSource {
     const statistic = need === 'any' || need === 'none' ? undefined : need;
     const rollups = need === 'none' ? undefined : requestRollups(request.reduction, statistic);
     const joiner = condenser && new CondensedJoiner(condenser, reduction.function === 'instant');
-    for await (const batches of selectDistinct(context, this.#toRequest(request, rollups), {
+    const stored = this.#toRequest(request, rollups);
+    const deltas = DeltaRates.of(context, stored, request.reduction, this.#warn);
+    for await (const batches of selectDistinct(context, stored, {
       ...this.#distinctOptions(),
       condenserOf: condenser && (() => condenser),
     })) {
       const inputs: (T | Series)[] = [];
       for (const selected of batches) {
-        const batch = joiner === undefined ? selected : joinBatch(selected, joiner);
+        const others = deltas?.concerns(selected) === true ? await deltas.take(selected, inputs) : selected;
+        const batch = joiner === undefined ? others : joinBatch(others, joiner);
         const own =
           batch.kind === 'samples'
             ? unpack(batch)
@@ -87,6 +106,8 @@ export class StoredSeries implements SeriesSource {
       }
       if (inputs.length > 0) yield inputs;
     }
+    const rates = [...(deltas?.release() ?? [])];
+    if (rates.length > 0) yield rates;
     if (need === 'none' && context.gaps.some(({ cause }) => cause === 'expired' || cause === 'evicted'))
       reduction.notes.addAnnotation('info', SUBQUERY_NOTICE);
   }
@@ -108,7 +129,7 @@ export class StoredSeries implements SeriesSource {
       matchers: onlySelfReports ? [...matchers, SELF_REPORTS] : matchers,
       origin: onlySelfReports ? 'reported' : origin,
       scope: this.scope,
-      rollups,
+      rollups: this.context.needsSamples ? rollups && { use: rollups.use } : rollups,
       startMs,
       endMs,
       steps,
@@ -124,6 +145,7 @@ export class StoredSeries implements SeriesSource {
       filter: inputs && ((hostId, labels) => inputs.admits(hostId, labels)),
       onSelected,
       onSplittable,
+      warn: this.#warn,
     };
   }
 }
