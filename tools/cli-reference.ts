@@ -1,5 +1,6 @@
 /** Generates the CLI reference from the help texts of `ringwatch`. */
 import { readFileSync } from 'node:fs';
+import { findSharedOptions, formatSharedOptions, withoutSharedOptions } from './cli-shared-options.ts';
 import { importSources } from './import-sources.ts';
 
 const HELP_WIDTH = 110;
@@ -13,6 +14,11 @@ interface Command {
   configureHelp(): object;
   configureHelp(options: { readonly helpWidth: number }): Command;
   helpInformation(): string;
+}
+
+interface Help {
+  readonly words: readonly string[];
+  readonly text: string;
 }
 
 interface Sources {
@@ -38,19 +44,22 @@ export async function cliPage(): Promise<string> {
     const usage = name === 'start' ? startUsage : `Usage: ringwatch ${name} [flags]\n`;
     return section(['ringwatch', name], usage + formatExamples(EXAMPLES[name]));
   });
+  const helps = commands.flatMap((command) => listHelps(command, ['ringwatch']));
+  const shared = findSharedOptions(helps.map(({ text }) => text));
   return [
     INTRODUCTION,
+    section(['Shared options'], formatSharedOptions(shared, HELP_WIDTH)),
     section(['ringwatch'], helpOf(program)),
     ...processes,
-    ...commands.flatMap((command) => sectionsOf(command, ['ringwatch'])),
+    ...helps.map(({ words, text }) => section(words, withoutSharedOptions(text, shared, HELP_WIDTH))),
   ].join('\n');
 }
 
-function sectionsOf(command: Command, parents: readonly string[]): string[] {
+function listHelps(command: Command, parents: readonly string[]): Help[] {
   const words = [...parents, command.name()];
-  const children = command.commands.flatMap((child) => sectionsOf(child, words));
+  const children = command.commands.flatMap((child) => listHelps(child, words));
   const isOnlyGroup = children.length > 0 && command.options.length === 0;
-  return isOnlyGroup ? children : [section(words, helpOf(command)), ...children];
+  return isOnlyGroup ? children : [{ words, text: helpOf(command) }, ...children];
 }
 
 /** Omits `--help`, which every command has. */
@@ -70,6 +79,7 @@ const INTRODUCTION = `# CLI
 Run the command as \`npx ringwatch\` in a clone, or in the directory where you
 [installed](../operations/install.md) the package. The flags of the server commands and the agent are in the
 [flags reference](flags.md). See also the [exit codes](../operations/processes.md#exit-codes).
+Options that several commands have are described once, under [Shared options](#shared-options).
 
 With \`--json\`, a command prints one JSON object on standard output. \`watch\` and the server commands always
 print JSON lines, \`status --watch\` prints one object per refresh, and \`store export -\` prints only the
