@@ -1,5 +1,5 @@
-/** Generates docs/reference/error-reasons.md. */
-import { globSync } from 'node:fs';
+/** Generates the last section of docs/reference/errors.md, and keeps the text before it. */
+import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { findReasons } from './fault-reasons.ts';
 import { importSources } from './import-sources.ts';
@@ -10,13 +10,14 @@ const LIBRARIES = listLibraries(root).filter((folder) => basename(folder) !== 't
 const SERVERS = 'apps/{agent,broker,config-sync,visualization-gateway}';
 const SOURCES = [...LIBRARIES, SERVERS].map((folder) => `${folder}/src/**/*.ts`);
 const NOT_PRODUCT = /\.(spec|suite|bench)\.ts$|\/fake[^/]*$|\/gen\//;
+const HEADING = '## All codes and reasons';
 
 interface StatusMapping {
   readonly FAULT_CODES: readonly string[];
   readonly httpStatusOf: (fault: { code: string; reason: string }) => number;
 }
 
-export async function errorReasonsPage(): Promise<string> {
+export async function errorsPage(): Promise<string> {
   const { FAULT_CODES, httpStatusOf } = (await importSources(`
     export { FAULT_CODES } from './libs/internal/platform/kernel/src/fault.ts';
     export { httpStatusOf } from './libs/internal/runtime/service/src/fault-mapping.ts';
@@ -31,12 +32,14 @@ export async function errorReasonsPage(): Promise<string> {
     });
     return `| \`${code}\` | ${status} | ${names.join(', ')} |`;
   });
+  const page = readFileSync(join(root, 'docs/reference/errors.md'), 'utf8');
+  const [explanations = ''] = page.split(HEADING);
   return [
-    '# Error codes and reasons',
+    explanations + HEADING,
     '',
-    '`node tools/generate.mjs` generates this page from the source. Do not edit it.',
+    '<!-- tools/generate.mjs generates this section. -->',
     '',
-    'The table lists the reasons of [errors](errors.md) in responses, logs and libraries. A number in',
+    'The table lists the reasons in responses, logs and libraries. A number in',
     "parentheses replaces the code's HTTP status. An error without a specific reason repeats its code.",
     'The ingest of samples [changes the code](ingest-api.md#errors-of-samples) of some reasons.',
     '',

@@ -32,7 +32,7 @@ test.each(['errors', 'ingest-api', 'configuration-api'])(
     const tables = readPage(name).match(/^\| Reason \|.*\n\|-.*(\n\|.*)+/gm) ?? [];
     const cells = tables.flatMap((table) => table.match(/^\|[^|]+/gm) ?? []);
     const explained = cells.flatMap((cell) => cell.match(/`\w+`/g) ?? []);
-    const generated = readPage('error-reasons');
+    const [, generated = ''] = readPage('errors').split('## All codes and reasons');
     expect(explained).not.toEqual([]);
     expect(explained.filter((reason) => !generated.includes(reason))).toEqual([]);
   },

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { breakingChangesPage } from './breaks-reference.ts';
 import { cliPage } from './cli-reference.ts';
 import { configurationPage, flagsModule, readConfiguration, variablesModule } from './configuration.ts';
-import { errorReasonsPage } from './error-reference.ts';
+import { errorsPage } from './error-reference.ts';
 import { grafanaDashboard } from './monitoring-dashboard.ts';
 import { readRuleGroups, ruleFile, rulesPage } from './monitoring-rules.ts';
 import { responseTypesModule } from './response-types.ts';
@@ -86,12 +86,12 @@ async function derivedFiles() {
   const files = [
     [join(root, 'docs/reference/flags.md'), configurationPage(read)],
     [join(root, 'docs/reference/cli.md'), await cliPage()],
-    [join(root, 'docs/reference/error-reasons.md'), await errorReasonsPage()],
+    [join(root, 'docs/reference/errors.md'), await errorsPage()],
     [join(root, 'docs/reference/breaking-changes.md'), breakingChangesPage()],
     [join(root, 'libs/internal/runtime/service/src/config/app-variables.ts'), variablesModule(read)],
     [join(root, 'libs/internal/operations/deployment/src/gen/app-flags.ts'), flagsModule(read)],
     [responseTypesPath, await responseTypesModule()],
-    [join(root, 'docs/reference/built-in-rules.md'), rulesPage(rules)],
+    [join(root, 'docs/reference/built-in-rules.md'), await rulesPage(rules)],
     [join(root, 'monitoring/ringwatch-rules.yaml'), ruleFile(rules)],
     [join(root, 'monitoring/grafana-dashboard.json'), grafanaDashboard()],
   ];

@@ -19,7 +19,7 @@ export interface ClusterWatchOptions {
   readonly clock: Clock;
 }
 
-const CONDITIONS = [
+export const GATEWAY_ALERTS = [
   {
     health: 'unreachable',
     name: 'RingwatchNoBrokerReachable',
@@ -47,7 +47,7 @@ export class ClusterWatch {
 
   constructor(private readonly options: ClusterWatchOptions) {
     const { gateway, intervalMs } = options;
-    this.#statuses = CONDITIONS.map(({ name, summary, description }) => {
+    this.#statuses = GATEWAY_ALERTS.map(({ name, summary, description }) => {
       const rule: Rule = {
         key: name,
         name,
@@ -84,7 +84,7 @@ export class ClusterWatch {
         rule,
         alerts: stepRule(rule, alerts, {
           timeMs,
-          samples: CONDITIONS[i]?.health === health ? [{ labels: {}, value: 1 }] : [],
+          samples: GATEWAY_ALERTS[i]?.health === health ? [{ labels: {}, value: 1 }] : [],
           expand: (text) => text,
           // An unreachable cluster may still lack its quorum.
           isHeld: () => health === 'unreachable',
