@@ -5,7 +5,7 @@
  * 1. Requests of 100 reports × 50 metrics are encoded in advance and patched for each send.
  * 2. Each run starts with an empty directory. Client and server share the machine; CPU figures are the
  *    server's.
- * 3. The servers' acknowledgements give different durability guarantees: see docs/benchmarks.md.
+ * 3. The servers' acknowledgements give different durability guarantees: see docs/internals/benchmarks.md.
  * 4. Redis keeps all reports of a run, in about 5 MB of memory per MiB.
  * 5. A single broker's flush lag is sampled during the run, and its data is read back afterwards.
  *

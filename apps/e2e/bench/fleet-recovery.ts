@@ -1,6 +1,6 @@
 /**
  * Three brokers under a fleet: their memory, the cost of a restart, and the service beside a slow broker.
- * docs/benchmarks.md has the method.
+ * docs/internals/benchmarks.md has the method.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
