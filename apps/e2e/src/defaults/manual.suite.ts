@@ -6,8 +6,7 @@ import { sharedSystem } from './default-system.ts';
 
 test.each([
   ['guides/sending-data.md', 3],
-  ['guides/queries.md', 4],
-  ['guides/batches-and-streams.md', 2],
+  ['guides/queries.md', 6],
   ['guides/promql.md', 1],
 ])('the examples of %s succeed and print the documented output', async (page, outputs) => {
   const options = pageOptionsFor(await sharedSystem());

@@ -1,4 +1,4 @@
-/** Reads the file of `--receivers`. docs/reference/notifications.md describes its format. */
+/** Reads the file of `--receivers`. docs/guides/notifications.md describes its format. */
 import { stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import type { Receiver } from '@ringwatch/alerting';

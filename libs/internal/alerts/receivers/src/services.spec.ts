@@ -18,7 +18,9 @@ import {
   resolvedOf,
 } from './receivers.suite.ts';
 
-const GUIDE = readFileSync(new URL('../../../../../docs/guides/notifications.md', import.meta.url), 'utf8');
+const GUIDE = ['notifications.md', 'notification-templates.md', 'silences.md']
+  .map((page) => readFileSync(new URL(`../../../../../docs/guides/${page}`, import.meta.url), 'utf8'))
+  .join('\n');
 const EXAMPLES = Array.from(GUIDE.matchAll(/```yaml\n(.*?)```/gs), ([, yaml = '']) => yaml);
 const TEMPLATE_FILE = /```text\n(\{\{ define.*?)```/s.exec(GUIDE)?.[1] ?? '';
 

@@ -1,6 +1,6 @@
 /** The coded cause of a gap in a response. Programs read the cause; the text `why` is for people. */
 
-/** The values are part of the gRPC and HTTP APIs. docs/reference/queries.md defines them. */
+/** The values are part of the gRPC and HTTP APIs. docs/guides/queries.md defines them. */
 export const GAP_CAUSES = [
   'expired',
   'evicted',
