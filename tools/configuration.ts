@@ -284,7 +284,8 @@ const SETTINGS_INTRODUCTION = [
   'The document `brokers/settings` holds the settings that change without a restart; see',
   '[Change the configuration](../guides/configuration.md). An absent field has its default, and an unknown',
   'field is rejected. Whatever the limits are set to, a request with reports has at most 8 MiB as sent',
-  'over HTTP, and 4 MiB over gRPC. [remote_write](ingest-api.md#samples) and [OTLP](otlp.md#responses) have',
+  'over HTTP, and 4 MiB over gRPC. [remote_write](ingest-api.md#samples) and',
+  '[OTLP](../guides/opentelemetry.md#responses) have',
   'their own, higher limits.',
   '',
 ];
