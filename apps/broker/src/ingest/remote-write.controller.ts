@@ -10,6 +10,7 @@ import {
 import { Route } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { BinaryBody } from './binary-body.ts';
+import { IngestFeatures } from './ingest-features.ts';
 import { Reporters } from './reporters.ts';
 
 /** Accepts Prometheus remote_write 1.0 and 2.0. */
@@ -20,6 +21,7 @@ export class RemoteWriteController {
     private readonly reporters: Reporters,
     private readonly haPairs: HaFilter,
     private readonly decoder: WriteDecoder,
+    private readonly features: IngestFeatures,
   ) {}
 
   @Route({
@@ -39,11 +41,16 @@ export class RemoteWriteController {
     void reply.headers(writtenHeaders(0));
     const version = writeVersionOf(raw.headers);
     const reporter = this.reporters.of(raw);
-    const { request, dropped } = await this.haPairs.filter(this.decoder.decode(body, version), reporter);
+    const { histogramLimits } = this.features;
+    const decoded = this.decoder.decode(body, version, histogramLimits);
+    const { request, dropped, droppedHistograms = 0 } = await this.haPairs.filter(decoded, reporter);
     const result = await this.ingest.storeSamples(request, reporter, { protocol: 'remote_write' });
+    const histograms = result.histograms ?? (histogramLimits && { written: 0, refused: 0 });
     // A sender of protocol 2.0 treats a lower count as a failure.
-    void reply.headers(writtenHeaders(result.written + dropped));
-    const fault = writeFaultOf(version, request, result);
+    void reply.headers(
+      writtenHeaders(result.written + dropped, (histograms?.written ?? 0) + droppedHistograms),
+    );
+    const fault = writeFaultOf(version, request, { ...result, histograms });
     if (fault !== undefined) throw fault;
   }
 }

@@ -23,6 +23,15 @@ const REFUSAL_REASONS: ReadonlySet<string> = new Set([
   'timestamp_too_old',
   'other',
 ]);
+const HISTOGRAM_REFUSAL_REASONS: ReadonlySet<string> = new Set([
+  'histogram_invalid',
+  'histogram_too_large',
+  'series_budget',
+  'series_limit',
+  'too_many_reports_per_second',
+  'too_many_samples',
+  'other',
+]);
 
 /** Registers the counters of imported samples. @returns a function that counts one completed request. */
 export function sampleCounter(metrics: Metrics): (result: SampleResult, request: SampleRequest) => void {
@@ -42,11 +51,16 @@ export function sampleCounter(metrics: Metrics): (result: SampleResult, request:
     'Received data that is not stored, by kind',
     ['kind'],
   );
+  const countHistograms = histogramCounter(metrics);
   // `rate` misses the first increase of a series that did not start at 0.
   for (const outcome of ['accepted', 'refused']) samples.inc({ outcome }, 0);
   for (const kind of UNSUPPORTED_KINDS) unsupported.inc({ kind }, 0);
   for (const reason of REFUSAL_REASONS) refusedSamples.inc({ reason }, 0);
-  return ({ written, refused, firstFault }, request) => {
+  return ({ written, refused, firstFault, histograms }, request) => {
+    if (histograms !== undefined) {
+      countHistograms(histograms, request.histograms?.reduced ?? 0);
+      unsupported.inc({ kind: 'native_histogram' }, histograms.refused);
+    }
     samples.inc({ outcome: 'accepted' }, written);
     if (refused > 0) samples.inc({ outcome: 'refused' }, refused);
     if (firstFault !== undefined) {
@@ -55,6 +69,31 @@ export function sampleCounter(metrics: Metrics): (result: SampleResult, request:
       refusedSamples.inc({ reason: REFUSAL_REASONS.has(reason) ? reason : 'other' }, refused);
     }
     for (const [kind, count] of Object.entries(request.unsupported)) unsupported.inc({ kind }, count);
+  };
+}
+
+function histogramCounter(metrics: Metrics): (result: SampleResult, reduced: number) => void {
+  const accepted = metrics.counter(
+    'ringwatch_histograms_accepted_total',
+    'Accepted samples of native histograms',
+  );
+  const refusals = metrics.counter(
+    'ringwatch_histograms_refused_total',
+    'Refused samples of native histograms, by the reason of the first refusal in their request',
+    ['reason'],
+  );
+  const reductions = metrics.counter(
+    'ringwatch_histograms_reduced_total',
+    'Samples of native histograms whose resolution was lowered to histogramSchemaMax or histogramBucketsMax',
+  );
+  accepted.inc(0);
+  reductions.inc(0);
+  for (const reason of HISTOGRAM_REFUSAL_REASONS) refusals.inc({ reason }, 0);
+  return ({ written, refused, firstFault }, reduced) => {
+    accepted.inc(written);
+    reductions.inc(reduced);
+    const reason = firstFault?.reason ?? 'other';
+    refusals.inc({ reason: HISTOGRAM_REFUSAL_REASONS.has(reason) ? reason : 'other' }, refused);
   };
 }
 

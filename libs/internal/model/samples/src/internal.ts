@@ -53,5 +53,13 @@ export {
 } from './histograms/histogram-writer.ts';
 export type { RequestHistograms } from './sample-request.ts';
 export { joinParts, type JoinedSamples, type PartSeries } from './histograms/join-parts.ts';
-export { isPartKey, LAYOUT_PART, parsePartKey, PART_LABEL } from './histograms/parts.ts';
+export { isPartKey, LAYOUT_PART, parsePartKey, PART_LABEL, reservedLabelFault } from './histograms/parts.ts';
+export { HistogramSeries, selectFloatKeys } from './histograms/histogram-series.ts';
+export {
+  copyCells,
+  countHistograms,
+  findCut,
+  listHistograms,
+  type CellRange,
+} from './histograms/whole-samples.ts';
 export { splitHistogram } from './histograms/split-histogram.ts';

@@ -23,6 +23,8 @@ export interface SampleRequest {
   readonly onRefused?: (hostId: string, position: number, count: number) => void;
   /** @internal The native histograms, from `HistogramWriter.finish`. The other fields cover only floats. */
   readonly histograms?: RequestHistograms | undefined;
+  /** @internal True if a key of `batch` has the label of histogram parts. Decoders check each new key. */
+  readonly hasParts?: boolean | undefined;
 }
 
 /** @internal The counts are of histogram samples, not of their cells. */
@@ -35,6 +37,8 @@ export interface RequestHistograms {
   readonly reduced: number;
   /** The samples that were refused before the write, and the fault of the first. */
   readonly invalid: { readonly count: number; readonly first: Fault } | undefined;
+  /** The metric of that first sample, if it is known. */
+  readonly invalidMetric?: string | undefined;
 }
 
 /** The limit on a canonical series key, in bytes of UTF-8. */

@@ -1,12 +1,16 @@
+import { copyCells, findCut } from './histograms/whole-samples.ts';
 import type { MetricMetadata } from './metric-metadata.ts';
-import { HostSamples } from './sample-batch.ts';
+import type { HostSamples } from './sample-batch.ts';
 
 export interface SamplePortion {
   readonly hosts: HostSamples[];
   readonly metadata: MetricMetadata[];
 }
 
-/** A character needs up to three bytes, so a portion fits a log entry of 2 MiB and a gRPC message. */
+/**
+ * A character needs up to three bytes, so a portion fits a log entry of 2 MiB and a gRPC message of 4 MiB. A
+ * histogram sample may add as many characters, which only the message stores in full.
+ */
 const PORTION_CHARS_MAX = 512 * 1024;
 /** An upper bound on the encoded size of a sample, a host or a description, without its text. */
 const OVERHEAD = 24;
@@ -39,15 +43,9 @@ export function splitSamples(
         chars += OVERHEAD + (to > from && key === host.keys[to - 1] ? 0 : key.length);
         to++;
       } while (to < host.size && chars < PORTION_CHARS_MAX);
-      portion.hosts.push(to - from === host.size ? host : sliceOf(host, from, to));
+      to = findCut(host, to);
+      portion.hosts.push(to - from === host.size ? host : copyCells(host, [{ from, to }]));
     }
   }
   return portions;
-}
-
-function sliceOf(host: HostSamples, from: number, to: number): HostSamples {
-  const slice = new HostSamples(host.hostId);
-  for (let i = from; i < to; i++)
-    slice.add(host.keys[i] as string, host.timesMs[i] as number, host.values[i] as number, host.isStaleAt(i));
-  return slice;
 }

@@ -45,11 +45,9 @@ function readSeries(builder: RequestBuilder): void {
       reader.at = reader.fieldEnd();
       reader.skipShortFields(tag);
       to = reader.at;
-    } else if (tag === EXEMPLAR || tag === HISTOGRAM) {
-      reader.at = reader.fieldEnd();
-      if (tag === EXEMPLAR) builder.exemplars++;
-      else builder.histograms++;
-    } else reader.skip(tag, SERIES_FIELDS);
+    } else if (tag === HISTOGRAM) builder.skipHistogram(tag, start);
+    else if (tag === EXEMPLAR) builder.skipExemplar();
+    else reader.skip(tag, SERIES_FIELDS);
   }
   labelRange[0] = from;
   labelRange[1] = to;

@@ -75,6 +75,7 @@ class SeriesReader {
     this.#nameRef = -1;
     this.#type = this.#helpRef = this.#unitRef = 0;
     while (reader.hasField) {
+      const start = reader.at;
       const tag = reader.varint();
       if (tag === REFS) {
         const outerEnd = reader.enter();
@@ -83,11 +84,9 @@ class SeriesReader {
       } else if (tag === SAMPLE) builder.readSample();
       else if (tag === METADATA) this.#readMetadata();
       else if (tag === UNPACKED_REF) this.#readLabelRef();
-      else if (tag === EXEMPLAR || tag === HISTOGRAM) {
-        reader.at = reader.fieldEnd();
-        if (tag === EXEMPLAR) builder.exemplars++;
-        else builder.histograms++;
-      } else reader.skip(tag, SERIES_FIELDS);
+      else if (tag === HISTOGRAM) builder.skipHistogram(tag, start);
+      else if (tag === EXEMPLAR) builder.skipExemplar();
+      else reader.skip(tag, SERIES_FIELDS);
     }
     if (this.#nameRef >= 0) reader.fail('labels_refs has an odd length');
     const { spans, end } = builder.labels;

@@ -10,21 +10,21 @@ import {
   type MetricMetadata,
   type SampleRequest,
 } from '@ringwatch/samples';
+import { isPartKey } from '@ringwatch/samples/internal';
 import type { Fingerprint } from './fingerprint.ts';
 import { describeLabels, generalKeyOf, type Refusal } from './general-key.ts';
+import type { HistogramFields } from './histogram-fields.ts';
 import type { LabelSpans } from './label-spans.ts';
 import { plainKeyOf } from './plain-key.ts';
 import { fieldsOf, FIXED64, tagOf, VARINT, type ProtoReader } from './proto-reader.ts';
 import type { SeriesCache } from './series-cache.ts';
+import { isStaleAt } from './stale-marker.ts';
 
 const VALUE = tagOf(1, FIXED64);
 const TIMESTAMP = tagOf(2, VARINT);
 const SAMPLE_FIELDS = fieldsOf(1, 2);
 /** The offsets in a `Sample` field, from its length, with a value and a timestamp from 1971 to 2109. */
 const USUAL_SAMPLE = { value: 2, timestamp: 11, bytes: 17 } as const;
-/** The two halves of the NaN that marks a series as stale. */
-const STALE_HIGH = 0x7ff00000;
-const STALE_LOW = 2;
 /** By the value of the enum `MetricType`, which both versions share. */
 const TYPES = ['unknown', 'counter', 'gauge', 'histogram', 'gaugehistogram', 'summary', 'info', 'stateset'];
 
@@ -35,8 +35,9 @@ export function metricTypeOf(value: number): string {
 export class RequestBuilder {
   readonly budget = new RequestBudget();
   readonly metadata: MetricMetadata[] = [];
-  histograms = 0;
-  exemplars = 0;
+  #histograms = 0;
+  #exemplars = 0;
+  #hasParts = false;
   readonly #batch = new SampleBatch();
   #invalid: { count: number; readonly first: Fault; readonly arrival: number } | undefined;
   #histogramMetric: string | undefined;
@@ -54,12 +55,14 @@ export class RequestBuilder {
     readonly labels: LabelSpans,
     private readonly fingerprint: Fingerprint,
     private readonly cache: SeriesCache,
+    /** Undefined if histograms are only counted. */
+    private readonly histogramFields: HistogramFields | undefined,
   ) {}
 
   beginSeries(): void {
     this.labels.clear();
     this.#samples = 0;
-    this.#earlierHistograms = this.histograms;
+    this.#earlierHistograms = this.#histograms;
     this.#seriesNumber++;
   }
 
@@ -82,6 +85,19 @@ export class RequestBuilder {
     }
     reader.leave(outerEnd);
     this.#addSample(timeMs, valueOffset);
+  }
+
+  /** Passes a histogram of the current series, whose tag begins at `start`. It is decoded with its series. */
+  skipHistogram(tag: number, start: number): void {
+    const { reader } = this;
+    reader.at = reader.fieldEnd();
+    this.#histograms++;
+    this.histogramFields?.include(tag, start, reader.at);
+  }
+
+  skipExemplar(): void {
+    this.reader.at = this.reader.fieldEnd();
+    this.#exemplars++;
   }
 
   #addSample(timeMs: number, valueOffset: number): void {
@@ -125,7 +141,9 @@ export class RequestBuilder {
     const key = plainKeyOf(bytes, labels) ?? generalKeyOf(bytes, labels);
     if (typeof key !== 'string') return this.#refuse(key);
     const hostId = hostOfSeries((name) => labels.get(bytes, name));
-    if (this.#hasFingerprint) this.cache.add(this.fingerprint.lanes, key, hostId);
+    // A key with the reserved label is not cached, so that each request with it is marked.
+    if (isPartKey(key)) this.#hasParts = true;
+    else if (this.#hasFingerprint) this.cache.add(this.fingerprint.lanes, key, hostId);
     return this.#add(key, hostId);
   }
 
@@ -135,6 +153,7 @@ export class RequestBuilder {
     if (problem === undefined) return false;
     this.reader.problem = undefined;
     this.#samples = 0;
+    this.#earlierHistograms = this.#histograms;
     this.#refuse(() => malformedFault(subject, problem));
     return true;
   }
@@ -143,35 +162,48 @@ export class RequestBuilder {
     this.takeProblem(
       this.#seriesNumber === 0 ? 'the request' : `the request after series ${this.#seriesNumber}`,
     );
+    const histograms = this.histogramFields?.writer.finish();
     const unsupported = {
-      ...(this.histograms > 0 && { native_histogram: this.histograms }),
-      ...(this.exemplars > 0 && { exemplar: this.exemplars }),
+      ...(this.#histograms > 0 && histograms === undefined && { native_histogram: this.#histograms }),
+      ...(this.#exemplars > 0 && { exemplar: this.#exemplars }),
     };
-    const request = { batch: this.#batch, metadata: this.metadata, invalid: this.#invalid, unsupported };
+    const request = {
+      batch: this.#batch,
+      metadata: this.metadata,
+      invalid: this.#invalid,
+      unsupported,
+      ...(histograms && { histograms }),
+      ...(this.#hasParts && { hasParts: true }),
+    };
     if (this.#histogramMetric === undefined) return request;
     return { ...request, unsupportedMetrics: { native_histogram: this.#histogramMetric } };
   }
 
   #add(key: string, hostId: string): true {
-    if (this.histograms > this.#earlierHistograms) this.#histogramMetric ??= metricName(key);
+    if (this.#histograms > this.#earlierHistograms) this.#addHistograms(key, hostId);
     if (this.#samples === 0) return true;
     const { view } = this.reader;
     const host = this.#batch.of(hostId);
     for (let i = 0; i < this.#samples; i++) {
       const at = this.#valueOffsets[i] as number;
       const value = at < 0 ? 0 : view.getFloat64(at, true);
-      const isStale =
-        Number.isNaN(value) &&
-        view.getInt32(at, true) === STALE_LOW &&
-        view.getInt32(at + 4, true) === STALE_HIGH;
+      const isStale = Number.isNaN(value) && isStaleAt(view, at);
       host.add(key, this.#timesMs[i] as number, value, isStale);
     }
     return true;
   }
 
+  #addHistograms(key: string, hostId: string): void {
+    if (this.histogramFields === undefined) this.#histogramMetric ??= metricName(key);
+    else this.histogramFields.write(hostId, key);
+  }
+
   #refuse(refusal: Refusal): false {
     this.#invalid ??= { count: 0, first: refusal(), arrival: this.#batch.size };
     this.#invalid.count += this.#samples;
+    const histograms = this.#histograms - this.#earlierHistograms;
+    if (histograms > 0) this.histogramFields?.writer.refuseSeries(histograms, this.#invalid.first);
+    this.histogramFields?.clear();
     return false;
   }
 }

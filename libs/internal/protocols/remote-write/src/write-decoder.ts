@@ -1,7 +1,8 @@
 import type { Clock } from '@ringwatch/kernel';
 import type { SampleRequest } from '@ringwatch/samples';
-import type { FindKey } from '@ringwatch/samples/internal';
+import { HistogramWriter, type FindKey, type HistogramLimits } from '@ringwatch/samples/internal';
 import { Fingerprint } from './fingerprint.ts';
+import { HistogramFields } from './histogram-fields.ts';
 import { LabelSpans } from './label-spans.ts';
 import { ProtoReader } from './proto-reader.ts';
 import { readV1 } from './read-v1.ts';
@@ -39,15 +40,18 @@ export class WriteDecoder {
   /**
    * Returns the valid series of a snappy-compressed body. Malformed protobuf and invalid labels are reported
    * in `invalid`.
+   * @param histogramLimits without them, native histograms are only counted in `unsupported`.
    * @throws {Fault} `invalid_argument`: `body_too_large`, `malformed_snappy`, `too_many_samples`.
    */
-  decode(body: Uint8Array, version: WriteVersion): SampleRequest {
+  decode(body: Uint8Array, version: WriteVersion, histogramLimits?: HistogramLimits): SampleRequest {
     if (this.clock.monotonicMs() - this.#sweptMs >= SWEEP_MS) {
       this.#cache.sweep();
       this.#sweptMs = this.clock.monotonicMs();
     }
     const reader = new ProtoReader(uncompress(body, INFLATED_BYTES_MAX, this.#scratch));
-    const builder = new RequestBuilder(reader, this.#labels, this.#fingerprint, this.#cache);
+    const histograms =
+      histogramLimits && new HistogramFields(reader.bytes, new HistogramWriter(histogramLimits));
+    const builder = new RequestBuilder(reader, this.#labels, this.#fingerprint, this.#cache, histograms);
     if (version === 1) readV1(builder);
     else readV2(builder);
     return builder.finish();

@@ -5,6 +5,12 @@ import type { SampleRequest } from '@ringwatch/samples';
 
 export type WriteVersion = 1 | 2;
 
+interface Outcome {
+  readonly written: number;
+  readonly refused: number;
+  readonly firstFault?: Fault | undefined;
+}
+
 /** The limit on a body as received. vmagent sends up to 8 MB before compression. */
 export const WRITE_BODY_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -32,10 +38,10 @@ export function writeVersionOf(headers: {
 }
 
 /** The headers of every response. A 2.0 sender counts the samples as failed without them. */
-export function writtenHeaders(samples: number): Record<string, string> {
+export function writtenHeaders(samples: number, histograms = 0): Record<string, string> {
   return {
     'x-prometheus-remote-write-samples-written': String(samples),
-    'x-prometheus-remote-write-histograms-written': '0',
+    'x-prometheus-remote-write-histograms-written': String(histograms),
     'x-prometheus-remote-write-exemplars-written': '0',
   };
 }
@@ -45,24 +51,33 @@ export function writtenHeaders(samples: number): Record<string, string> {
  *
  * A refused series is always 400, even if nothing was stored: vmagent retries a 403 forever, and sends no
  * other series meanwhile. Version 2.0 forbids success if any data was dropped. A 1.0 sender would count all
- * samples of a 400 as failed, so it is not told.
+ * samples of a 400 as failed, so it is not told of dropped histograms and exemplars.
+ * @param result has `histograms` if the receiver stores them.
  */
 export function writeFaultOf(
   version: WriteVersion,
   { unsupported: dropped }: Pick<SampleRequest, 'unsupported'>,
-  result: { readonly written: number; readonly refused: number; readonly firstFault?: Fault | undefined },
+  result: Outcome & { readonly histograms?: Outcome | undefined },
 ): Fault | undefined {
-  const { written, refused, firstFault } = result;
+  const { written, histograms: outcome } = result;
+  const firstFault = result.firstFault ?? (version === 2 ? outcome?.firstFault : undefined);
   if (firstFault !== undefined) {
     const code = firstFault.code === 'permission_denied' ? 'invalid_argument' : firstFault.code;
-    const detail = `${firstFault.detail} (samples stored: ${written}, refused: ${refused})`;
-    return new Fault(code, detail, { reason: firstFault.reason });
+    const counts = [`samples ${formatCounts(result)}`];
+    if (outcome !== undefined && outcome.written + outcome.refused > 0)
+      counts.push(`histograms ${formatCounts(outcome)}`);
+    return new Fault(code, `${firstFault.detail} (${counts.join('; ')})`, { reason: firstFault.reason });
   }
   const { native_histogram: histograms = 0, exemplar: exemplars = 0 } = dropped;
   if (version === 1 || histograms + exemplars === 0) return undefined;
   const counts = `samples stored: ${written}, dropped: ${histograms} histograms and ${exemplars} exemplars`;
-  const detail = `native histograms and exemplars are not supported; stop sending them (${counts})`;
+  const kinds = outcome === undefined ? 'native histograms and exemplars' : 'exemplars';
+  const detail = `${kinds} are not supported; stop sending them (${counts})`;
   return new Fault('invalid_argument', detail, { reason: 'unsupported_data' });
+}
+
+function formatCounts({ written, refused }: Outcome): string {
+  return `stored: ${written}, refused: ${refused}`;
 }
 
 function unsupported(detail: string): Fault {

@@ -7,6 +7,7 @@ import { Block, encodeBlock, type Labels, type Report, type Schema } from '@ring
 import { coversKey, Mask, toKeySelectors, type KeySelectors } from '@ringwatch/partition/internal/tombstones';
 import { parseSelector } from '@ringwatch/promql';
 import { HostSamples } from '@ringwatch/samples';
+import { parsePartKey } from '@ringwatch/samples/internal';
 import { LRUCache } from 'lru-cache';
 import type { Checked } from './request-writer.ts';
 
@@ -35,14 +36,17 @@ export class DropRules {
 
   constructor(private readonly options: DropRulesOptions) {}
 
-  /** Returns the samples to store, or undefined if none remains. */
-  filterSamples(host: HostSamples): HostSamples | undefined {
+  /**
+   * Returns the samples to store, or undefined if none remains. A part shares the verdict of its histogram.
+   * @param count returns the number of samples for `onDropped`.
+   */
+  filterSamples(host: HostSamples, count = ({ size }: HostSamples): number => size): HostSamples | undefined {
     if (!this.#hasRules() || !host.keys.some((key) => this.#isDropped(key))) return host;
     const kept = new HostSamples(host.hostId);
     for (const [i, key] of host.keys.entries())
       if (!this.#isDropped(key))
         kept.add(key, host.timesMs[i] as number, host.values[i] as number, host.isStaleAt(i));
-    this.options.onDropped('imported', host.size - kept.size);
+    this.options.onDropped('imported', count(host) - count(kept));
     return kept.size > 0 ? kept : undefined;
   }
 
@@ -101,7 +105,7 @@ export class DropRules {
       this.#verdicts.clear();
       this.#keyLength = 0;
     }
-    const isDropped = coversKey({ selectors: this.#selectors }, key);
+    const isDropped = coversKey({ selectors: this.#selectors }, parsePartKey(key)?.anchor ?? key);
     this.#verdicts.set(key, isDropped);
     this.#keyLength += key.length;
     return isDropped;

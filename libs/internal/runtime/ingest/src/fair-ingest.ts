@@ -10,7 +10,7 @@
 import type { Batch, BatchAck } from '@ringwatch/contracts';
 import { CLIENT_QUEUE_FULL, FairQueue, Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import { Block, BLOCK_HEADER_BYTES, RECORD_HEADER_BYTES } from '@ringwatch/metrics';
-import type { SampleRequest } from '@ringwatch/samples';
+import { SampleBatch, type SampleRequest } from '@ringwatch/samples';
 import type { IngestResult } from './ingest-result.ts';
 import type { Ingest, SampleOrigin } from './ingest.ts';
 import { toItemFault } from './item-fault.ts';
@@ -36,6 +36,8 @@ const WAIT_MS_MAX = 5_000;
 const JSON_REPORT_BYTES = 1_024;
 /** The assumed size of a sample with its key. */
 const SAMPLE_BYTES = 64;
+/** The assumed size of a histogram's cell, which shares its key with those of other requests. */
+const CELL_BYTES = 24;
 
 export class FairIngest {
   readonly #options: FairIngestOptions;
@@ -87,21 +89,33 @@ export class FairIngest {
    * @throws {Fault} `unavailable` for every temporary failure, including a rate limit. The sender must retry
    *   the whole request.
    */
-  async storeSamples(
-    request: SampleRequest,
-    reporter: Reporter,
-    origin?: SampleOrigin,
-  ): Promise<SampleResult> {
-    const { hosts, size } = request.batch;
+  async storeSamples(sent: SampleRequest, reporter: Reporter, origin?: SampleOrigin): Promise<SampleResult> {
+    const { hosts, size } = sent.batch;
     const overLimit = await this.#throttle(reporter, { reports: hosts.length, samples: () => size });
     if (overLimit !== undefined) throw toUnavailable(overLimit);
+    const request = this.#limitHistograms(sent, reporter);
+    const cellBytes = (request.histograms?.batch.size ?? 0) * CELL_BYTES;
     const store = (): Promise<SampleResult> =>
       this.#options.ingest.storeSamples(request, this.#policyOf(reporter, origin?.protocol), origin);
     try {
-      return await this.#enqueue(reporter.id, (size + request.metadata.length + 1) * SAMPLE_BYTES, store);
+      return await this.#enqueue(
+        reporter.id,
+        (size + request.metadata.length + 1) * SAMPLE_BYTES + cellBytes,
+        store,
+      );
     } catch (error) {
       throw toUnavailable(toFault(error));
     }
+  }
+
+  /** Histograms beyond the rate limit are refused, because a delay or a retry would hold up floats too. */
+  #limitHistograms(request: SampleRequest, reporter: Reporter): SampleRequest {
+    const { histograms } = request;
+    if (histograms === undefined || histograms.count === 0) return request;
+    if (this.#options.limits.takeHistograms(reporter, histograms.count, WAIT_MS_MAX)) return request;
+    const count = histograms.count + (histograms.invalid?.count ?? 0);
+    const invalid = { count, first: histogramRateFault(reporter) };
+    return { ...request, histograms: { batch: new SampleBatch(), count: 0, reduced: 0, invalid } };
   }
 
   async #enqueue<T>(client: string, bytes: number, store: () => Promise<T>): Promise<T> {
@@ -154,6 +168,13 @@ export class FairIngest {
       newHostFault: hasQuota ? (hostId) => this.#options.limits.newHostFault(reporter, hostId) : undefined,
     };
   }
+}
+
+function histogramRateFault({ limits }: Reporter): Fault {
+  const detail =
+    `cannot store histograms: the client exceeds its rate limit of ${limits.samplesPerSecond ?? 0} samples ` +
+    'per second; send fewer samples, or raise samplesPerSecond in its role';
+  return new Fault('failed_precondition', detail, { reason: 'too_many_reports_per_second' });
 }
 
 /** Hides log positions from clients with a host scope, because they reveal other clients' traffic. */

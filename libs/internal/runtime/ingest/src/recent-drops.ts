@@ -44,8 +44,12 @@ export class RecentDrops {
   }
 
   /** Exemplars are no drop, because their samples are stored. */
-  recordSamples({ firstFault }: SampleResult, request: SampleRequest, sender: string): void {
+  recordSamples({ firstFault, histograms }: SampleResult, request: SampleRequest, sender: string): void {
     if (firstFault !== undefined) this.#record(firstFault.reason, sender, '', firstFault.detail);
+    if (histograms?.firstFault !== undefined) {
+      const metric = request.histograms?.invalidMetric ?? '';
+      this.#record('native_histogram', sender, metric, histograms.firstFault.detail);
+    }
     for (const kind of ['native_histogram', 'delta'] as const) {
       const count = request.unsupported[kind] ?? 0;
       if (count > 0) this.#record(kind, sender, request.unsupportedMetrics?.[kind] ?? '');

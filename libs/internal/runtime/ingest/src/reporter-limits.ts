@@ -43,6 +43,8 @@ interface Usage {
   reporter: Reporter;
   readonly reports: TokenBucket | undefined;
   readonly samples: TokenBucket | undefined;
+  /** Floats and histograms together. It limits only histograms, which therefore never delay floats. */
+  readonly withHistograms: TokenBucket | undefined;
   readonly newHosts: Set<string>;
   readonly hourEndsMs: number;
 }
@@ -71,8 +73,22 @@ export class ReporterLimits {
     const waitMs = Math.max(used.reports?.waitMs(nowMs) ?? 0, used.samples?.waitMs(nowMs) ?? 0);
     if (waitMs > waitMaxMs) return waitMs;
     used.reports?.take(reports, nowMs);
-    used.samples?.take(samples(), nowMs);
+    const count = used.samples === undefined ? 0 : samples();
+    used.samples?.take(count, nowMs);
+    used.withHistograms?.take(count, nowMs);
     return waitMs;
+  }
+
+  /**
+   * @internal Charges histograms, as one sample each, to the rate that the client's floats leave.
+   * @returns false, and charges nothing, if the client is more than `aheadMsMax` ahead of its limit.
+   */
+  takeHistograms(reporter: Reporter, count: number, aheadMsMax: number): boolean {
+    const bucket = this.#usageOf(reporter)?.withHistograms;
+    const nowMs = this.#options.clock.monotonicMs();
+    if ((bucket?.waitMs(nowMs) ?? 0) > aheadMsMax) return false;
+    bucket?.take(count, nowMs);
+    return true;
   }
 
   /**
@@ -101,14 +117,14 @@ export class ReporterLimits {
   uses(): ClientUse[] {
     const nowMs = this.#options.clock.monotonicMs();
     return Array.from(this.#usage.values()).flatMap(
-      ({ reporter, reports, samples, newHosts, hourEndsMs }) => {
+      ({ reporter, reports, withHistograms, newHosts, hourEndsMs }) => {
         const { id, name, limits } = reporter;
         const { reportsPerSecond, samplesPerSecond, newHostsPerHour } = limits;
         const use = (limit: keyof RoleLimits, used: number, max: number): ClientUse[] =>
           max > 0 ? [{ client: id, name, limit, used, max }] : [];
         return [
           ...use('reportsPerSecond', reports?.rate(nowMs) ?? 0, reportsPerSecond ?? 0),
-          ...use('samplesPerSecond', samples?.rate(nowMs) ?? 0, samplesPerSecond ?? 0),
+          ...use('samplesPerSecond', withHistograms?.rate(nowMs) ?? 0, samplesPerSecond ?? 0),
           ...use('newHostsPerHour', hourEndsMs > nowMs ? newHosts.size : 0, newHostsPerHour ?? 0),
         ];
       },
@@ -129,7 +145,15 @@ export class ReporterLimits {
       return known;
     }
     const hour = isSameHour ? known : { newHosts: new Set<string>(), hourEndsMs: nowMs + HOUR_MS };
-    const used = { reporter, reports, samples, newHosts: hour.newHosts, hourEndsMs: hour.hourEndsMs };
+    const withHistograms = this.#meter(samplesPerSecond, known?.withHistograms, nowMs);
+    const used = {
+      reporter,
+      reports,
+      samples,
+      withHistograms,
+      newHosts: hour.newHosts,
+      hourEndsMs: hour.hourEndsMs,
+    };
     this.#usage.set(reporter.id, used);
     return used;
   }

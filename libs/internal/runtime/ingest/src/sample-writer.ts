@@ -6,6 +6,7 @@
  *    because (series, timestamp) is the key.
  * 3. Quotas on series and hosts are permanent faults: senders retry in order, so a retry would block all
  *    their other series.
+ * 4. The histograms of a request are a separate write, so that their refusals do not affect its floats.
  *
  * Tested by sample-writer.spec.ts.
  */
@@ -17,6 +18,7 @@ import {
   type SamplePortion,
   type SampleRequest,
 } from '@ringwatch/samples';
+import { countHistograms, type RequestHistograms } from '@ringwatch/samples/internal';
 import { FreshMetadata } from './fresh-metadata.ts';
 import { KnownMachines } from './known-machines.ts';
 import { HOST_UNKNOWN, LeaderCheck } from './leader-checks.ts';
@@ -42,9 +44,13 @@ export interface SampleResult {
   readonly histograms?: Omit<SampleResult, 'histograms'> | undefined;
 }
 
-/** The state of one request. */
+/** The state of the floats or of the histograms of one request. */
 interface Progress {
   readonly options: SampleCheckOptions;
+  readonly areHistograms: boolean;
+  /** The samples to submit. */
+  readonly hosts: readonly HostSamples[];
+  /** Its count is of cells, whereas `written` counts a histogram sample once. */
   readonly refusals: SampleRefusals;
   written: number;
 }
@@ -65,20 +71,38 @@ export class SampleWriter {
 
   /** @throws {Fault} if a partition did not confirm its samples. */
   async write(request: SampleRequest, options: SampleCheckOptions): Promise<SampleResult> {
+    const { histograms } = request;
+    const floats = await this.#prepare(request, options, false);
+    const cells = histograms && (await this.#prepare(toCellRequest(histograms), options, true));
+    const received = request.batch.size + (histograms?.count ?? 0);
+    this.meter?.countSamples(received, floats.hosts, options.policy, cells?.hosts);
+    const metadata = this.#metadata.select(request.metadata, limitedSenderOf(options));
+    // Every submission settles first, so that the fair queue accounts for all work in flight.
+    const outcomes = await Promise.allSettled([
+      ...this.#writeShares(floats, metadata),
+      ...(cells === undefined ? [] : this.#writeShares(cells, [])),
+    ]);
+    const failure = outcomes.find((outcome) => outcome.status === 'rejected');
+    if (failure !== undefined) throw toClientFault(toFault(failure.reason));
+    const { written, refusals } = floats;
+    const result = { written, refused: refusals.count, firstFault: refusals.first };
+    if (histograms === undefined || cells === undefined) return result;
+    const refused = histograms.count + (histograms.invalid?.count ?? 0) - cells.written;
+    return { ...result, histograms: { written: cells.written, refused, firstFault: cells.refusals.first } };
+  }
+
+  /** Applies the checks and the drop rules. They depend only on the labels and the time of a sample. */
+  async #prepare(
+    request: SampleRequest,
+    options: SampleCheckOptions,
+    areHistograms: boolean,
+  ): Promise<Progress> {
     const { hosts, refusals } = await this.#admit(request, options).catch((error: unknown) => {
       throw toClientFault(toFault(error));
     });
-    const progress = { options, refusals, written: 0 };
-    const kept = this.#applyDropRules(hosts, progress);
-    this.meter?.countSamples(request.batch.size, kept, options.policy);
-    const shares = this.#byPartition(kept, this.#metadata.select(request.metadata, limitedSenderOf(options)));
-    // Every submission settles first, so that the fair queue accounts for all work in flight.
-    const outcomes = await Promise.allSettled(
-      Array.from(shares, ([partition, share]) => this.#writeShare(partition, share, progress)),
-    );
-    const failure = outcomes.find((outcome) => outcome.status === 'rejected');
-    if (failure !== undefined) throw toClientFault(toFault(failure.reason));
-    return { written: progress.written, refused: refusals.count, firstFault: refusals.first };
+    const progress = { options, areHistograms, hosts, refusals, written: 0 };
+    progress.hosts = this.#applyDropRules(progress);
+    return progress;
   }
 
   /** Separates the samples that may be submitted from the refused ones. */
@@ -98,12 +122,14 @@ export class SampleWriter {
   }
 
   /** The results of rules are exempt. */
-  #applyDropRules(hosts: readonly HostSamples[], progress: Progress): readonly HostSamples[] {
+  #applyDropRules(progress: Progress): readonly HostSamples[] {
     const { dropRules } = this;
+    const { hosts, areHistograms } = progress;
+    const count = (host: HostSamples): number => (areHistograms ? countHistograms([host]) : host.size);
     if (dropRules === undefined || progress.options.isDerived) return hosts;
     return hosts.flatMap((host) => {
-      const kept = dropRules.filterSamples(host);
-      progress.written += host.size - (kept?.size ?? 0);
+      const kept = dropRules.filterSamples(host, count);
+      if (kept !== host) progress.written += count(host) - (kept === undefined ? 0 : count(kept));
       return kept ?? [];
     });
   }
@@ -122,6 +148,11 @@ export class SampleWriter {
     for (const host of hosts) shareOf(host.hostId).hosts.push(host);
     for (const item of metadata) shareOf(item.name).metadata.push(item);
     return shares;
+  }
+
+  #writeShares(progress: Progress, metadata: readonly MetricMetadata[]): Promise<void>[] {
+    const shares = this.#byPartition(progress.hosts, metadata);
+    return Array.from(shares, ([partition, share]) => this.#writeShare(partition, share, progress));
   }
 
   async #writeShare(partition: number, share: SamplePortion, progress: Progress): Promise<void> {
@@ -150,7 +181,7 @@ export class SampleWriter {
     progress: Progress,
   ): Promise<ReadonlySet<string>> {
     const { isDerived, policy } = progress.options;
-    const write = { ...portion, isDerived, sender: policy?.sender };
+    const write = { ...portion, isDerived, sender: policy?.sender, areHistograms: progress.areHistograms };
     const { accepted, refusals } = await this.partitions.writes.submitSamples(partition, write, checks);
     progress.written += accepted;
     const unknown = new Set<string>();
@@ -161,6 +192,10 @@ export class SampleWriter {
     }
     return unknown;
   }
+}
+
+function toCellRequest({ batch, invalid }: RequestHistograms): SampleRequest {
+  return { batch, metadata: [], invalid, unsupported: {} };
 }
 
 /** Returns the name of a client with a host scope, or undefined for any other client. */

@@ -11,6 +11,7 @@ import type { Clock } from '@ringwatch/kernel';
 import { RecentCounts, type CountedRow } from '@ringwatch/kernel/internal/recent-counts';
 import type { Block } from '@ringwatch/metrics';
 import type { HostSamples } from '@ringwatch/samples';
+import { countHistograms } from '@ringwatch/samples/internal';
 import { senderOf, type Checked, type HostPolicy } from './request-writer.ts';
 
 export const METERED_SENDERS_MAX = 20_000;
@@ -55,10 +56,19 @@ export class WriteMeter {
     this.#senders.add(sender, countValues(received), SAMPLES);
   }
 
-  /** Counts a request with `total` samples, of which those of `kept` go to the partitions. */
-  countSamples(total: number, kept: readonly HostSamples[], policy: HostPolicy | undefined): void {
+  /**
+   * Counts a request with `total` samples, of which those of `kept` and `histograms` go to the partitions. A
+   * histogram counts as one sample.
+   */
+  countSamples(
+    total: number,
+    kept: readonly HostSamples[],
+    policy: HostPolicy | undefined,
+    histograms: readonly HostSamples[] = [],
+  ): void {
     const sender = this.#beginRequest(policy);
     for (const { hostId, size } of kept) this.#countHost(hostId, size, sender.key);
+    for (const host of histograms) this.#countHost(host.hostId, countHistograms([host]), sender.key);
     this.#senders.add(sender, total, SAMPLES);
   }
 

@@ -32,7 +32,7 @@ import { SampleProposer } from './log/sample-proposer.ts';
 import { SampleSubmissions } from './log/sample-submissions.ts';
 import type { OnConflict } from './log/conflict-detector.ts';
 import type { SeriesBudget } from './quota/series-budget.ts';
-import type { SeriesLimits } from './quota/series-quota.ts';
+import type { SeriesLimits } from './quota/series-limits.ts';
 import { Submissions, type Outcome } from './log/submissions.ts';
 import type { Targets } from './flush/targets.ts';
 

@@ -5,7 +5,7 @@ import type { StoreOutages } from './flush/store-outages.ts';
 import type { EntryCache } from './log/entry-cache.ts';
 import type { OnConflict } from './log/conflict-detector.ts';
 import type { SeriesBudget } from './quota/series-budget.ts';
-import type { SeriesLimits } from './quota/series-quota.ts';
+import type { SeriesLimits } from './quota/series-limits.ts';
 import type { ReplicaLog } from './ports.ts';
 import type { Target } from './target.ts';
 import type { TargetsOptions } from './flush/targets-options.ts';

@@ -73,7 +73,11 @@ export interface ForwardSamplesRequest {
   /** The samples are results of rules, and do not make their hosts count as alive. */
   readonly derived: boolean;
   /** The client to whose share the new series count. Brokers up to release 0.2.0 do not set it. */
-  readonly sender?: string | undefined;
+  readonly sender?:
+    | string
+    | undefined;
+  /** The batch has only whole samples of native histograms, and `accepted` counts those instead of their cells. */
+  readonly histograms?: boolean | undefined;
 }
 
 export interface ForwardSamplesReply {
@@ -601,7 +605,7 @@ export const ForwardRetentionReply: MessageFns<ForwardRetentionReply> = {
 };
 
 function createBaseForwardSamplesRequest(): ForwardSamplesRequest {
-  return { partition: 0, batch: Buffer.alloc(0), checks: 0, derived: false, sender: undefined };
+  return { partition: 0, batch: Buffer.alloc(0), checks: 0, derived: false, sender: undefined, histograms: undefined };
 }
 
 export const ForwardSamplesRequest: MessageFns<ForwardSamplesRequest> = {
@@ -620,6 +624,9 @@ export const ForwardSamplesRequest: MessageFns<ForwardSamplesRequest> = {
     }
     if (message.sender !== undefined) {
       writer.uint32(42).string(message.sender);
+    }
+    if (message.histograms !== undefined) {
+      writer.uint32(48).bool(message.histograms);
     }
     return writer;
   },
@@ -675,6 +682,14 @@ export const ForwardSamplesRequest: MessageFns<ForwardSamplesRequest> = {
             }
 
             message.sender = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.histograms = reader.bool();
             continue;
           }
         }

@@ -3,6 +3,7 @@
  * which are therefore limited, stored and counted as if the request had no histograms.
  */
 import { Fault } from '@ringwatch/kernel';
+import { metricName } from '@ringwatch/metrics';
 import { preview } from '@ringwatch/metrics/internal';
 import {
   CUSTOM_SCHEMA,
@@ -13,7 +14,7 @@ import {
 } from '@ringwatch/promql/internal/histograms';
 import { SampleBatch } from '../sample-batch.ts';
 import { SAMPLE_KEY_BYTES_MAX, type RequestHistograms } from '../sample-request.ts';
-import { FIXED_CELLS, PART_CHARS_MAX } from './parts.ts';
+import { FIXED_CELLS, isPartKey, PART_CHARS_MAX, reservedLabelFault, SAMPLE_CHARS_MAX } from './parts.ts';
 import { splitHistogram } from './split-histogram.ts';
 
 export interface HistogramLimits {
@@ -25,10 +26,8 @@ export interface HistogramLimits {
 
 export const DEFAULT_HISTOGRAM_LIMITS: HistogramLimits = { schemaMax: 3, bucketsMax: 160 };
 
-/** The keys of one sample's cells, which must fit one message between brokers. */
-const SAMPLE_CHARS_MAX = 512 * 1024;
 /** Bounds the memory of a request. OpenTelemetry's batch of 8,192 points fits with 160 buckets each. */
-const REQUEST_MAX = { cells: 1_500_000, chars: 256 * 1024 * 1024 };
+const REQUEST_MAX = { samples: 500_000, cells: 1_500_000, chars: 256 * 1024 * 1024 };
 
 export class HistogramWriter {
   readonly #batch = new SampleBatch();
@@ -37,6 +36,7 @@ export class HistogramWriter {
   #cells = 0;
   #chars = 0;
   #invalid: { count: number; readonly first: Fault } | undefined;
+  #invalidMetric: string | undefined;
 
   constructor(private readonly limits: HistogramLimits) {}
 
@@ -65,31 +65,55 @@ export class HistogramWriter {
       const { code, detail, reason } = createFault();
       const first = new Fault(code, `series ${preview(key, 300)}: ${detail}`, { reason });
       this.#invalid = { count: 0, first };
+      this.#invalidMetric = metricName(key);
     }
     this.#invalid.count++;
+  }
+
+  /** Counts the samples of a series that has no valid key. */
+  refuseSeries(count: number, fault: Fault): void {
+    this.#invalid ??= { count: 0, first: fault };
+    this.#invalid.count += count;
+  }
+
+  /** Refuses a sample beyond the limit of a request, which the caller then need not decode. */
+  refuseIfFull(key: string): boolean {
+    const isFull = this.#count + (this.#invalid?.count ?? 0) >= REQUEST_MAX.samples;
+    if (isFull) this.refuse(key, requestTooLarge);
+    return isFull;
   }
 
   /** Returns the value of `SampleRequest.histograms`, which is undefined if the request has none. */
   finish(): RequestHistograms | undefined {
     if (this.#count === 0 && this.#invalid === undefined) return undefined;
-    return { batch: this.#batch, count: this.#count, reduced: this.#reduced, invalid: this.#invalid };
+    return {
+      batch: this.#batch,
+      count: this.#count,
+      reduced: this.#reduced,
+      invalid: this.#invalid,
+      invalidMetric: this.#invalidMetric,
+    };
   }
 
   /** Counts a sample if it fits the limits on sizes, and otherwise refuses it. */
   #reserve(key: string, cells: number): boolean {
     const chars = cells * (key.length + PART_CHARS_MAX);
-    if (chars > SAMPLE_CHARS_MAX || !leavesRoomForPart(key)) {
-      this.refuse(key, () => keysTooLong(key, cells));
-      return false;
-    }
-    if (this.#cells + cells > REQUEST_MAX.cells || this.#chars + chars > REQUEST_MAX.chars) {
-      this.refuse(key, requestTooLarge);
+    const refusal = this.#findRefusal(key, cells, chars);
+    if (refusal !== undefined) {
+      this.refuse(key, refusal);
       return false;
     }
     this.#cells += cells;
     this.#chars += chars;
     this.#count++;
     return true;
+  }
+
+  #findRefusal(key: string, cells: number, chars: number): (() => Fault) | undefined {
+    if (isPartKey(key)) return reservedLabelFault;
+    if (chars > SAMPLE_CHARS_MAX || !leavesRoomForPart(key)) return () => keysTooLong(key, cells);
+    const fits = this.#cells + cells <= REQUEST_MAX.cells && this.#chars + chars <= REQUEST_MAX.chars;
+    return fits ? undefined : requestTooLarge;
   }
 }
 
@@ -133,7 +157,8 @@ function tooLarge(detail: string): Fault {
 }
 
 function requestTooLarge(): Fault {
-  const limits = `${REQUEST_MAX.cells} stored values or ${REQUEST_MAX.chars} characters of series keys`;
-  const detail = `the histograms of the request need more than ${limits}; send smaller requests`;
+  const { samples, cells, chars } = REQUEST_MAX;
+  const limits = `${samples} samples, ${cells} stored values or ${chars} characters of series keys`;
+  const detail = `the histograms of the request exceed ${limits}; send smaller requests`;
   return new Fault('invalid_argument', detail, { reason: 'too_many_samples' });
 }

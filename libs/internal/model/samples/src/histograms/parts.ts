@@ -2,6 +2,7 @@
  * The hidden float series that store a native histogram: its parts, and the anchor, which has the histogram's
  * own key and its count. docs/internals/formats/histogram-parts.md specifies them.
  */
+import { Fault } from '@ringwatch/kernel';
 import { formatSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 
 /** It sorts after every ASCII name, so that the parts of one histogram are neighbours in a page. */
@@ -14,6 +15,8 @@ export const BOUND_PREFIX = 'le:';
 export const FIXED_CELLS = 4;
 /** The part label adds at most this to a key. A number has up to 25 characters. */
 export const PART_CHARS_MAX = 42;
+/** The limit on the keys of one sample's cells, which must fit one message between brokers. */
+export const SAMPLE_CHARS_MAX = 512 * 1024;
 
 /** The label as a canonical key spells it, up to its value. */
 const PART_ITEM = `"${PART_LABEL}"="`;
@@ -55,6 +58,11 @@ export function parsePartKey(key: string): { readonly anchor: string; readonly p
   const before = key.slice(0, at - 1);
   if (key[at - 1] === ',') return { anchor: before + key.slice(end + 1), part };
   return { anchor: key[end + 1] === '}' ? before : `${before}{${key.slice(end + 2)}`, part };
+}
+
+export function reservedLabelFault(): Fault {
+  const detail = `the label ${PART_LABEL} is reserved for the storage of native histograms; rename or drop it`;
+  return new Fault('invalid_argument', detail, { reason: 'series_key_reserved' });
 }
 
 /** Returns a formatter of the canonical keys of an anchor's parts. */

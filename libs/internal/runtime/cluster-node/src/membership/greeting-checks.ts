@@ -30,6 +30,7 @@ const member = z.looseObject({
 const seriesUsage = z.looseObject({
   budgetBytes: z.number().positive(),
   usedBytes: z.number(),
+  histogramBytes: z.number().optional(),
   unownedBytes: z.number(),
   senders: z.array(z.tuple([z.string(), z.number()])).max(REPORTED_SENDERS_MAX),
 });

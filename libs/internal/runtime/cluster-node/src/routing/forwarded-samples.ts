@@ -13,13 +13,15 @@ export function toForwardRequest(
   checks: number,
 ): ForwardSamplesRequest {
   const batch = encodeSampleBatch(write.hosts, write.metadata);
-  return { partition, batch, checks, derived: write.isDerived === true, sender: write.sender };
+  const { isDerived = false, sender, areHistograms } = write;
+  return { partition, batch, checks, derived: isDerived, sender, histograms: areHistograms };
 }
 
 /** @throws {Fault} `invalid_argument` if the batch is malformed. */
 export function writeOfRequest(request: ForwardSamplesRequest): SampleWrite {
   const { batch, metadata } = decodeSampleBatch(request.batch, { isTrusted: true });
-  return { hosts: batch.hosts, metadata, isDerived: request.derived, sender: request.sender };
+  const { derived, sender, histograms } = request;
+  return { hosts: batch.hosts, metadata, isDerived: derived, sender, areHistograms: histograms };
 }
 
 export function toForwardReply({ index, accepted, refusals }: SampleOutcome): ForwardSamplesReply {

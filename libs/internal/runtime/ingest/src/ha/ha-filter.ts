@@ -3,8 +3,14 @@ import { hash } from 'node:crypto';
 import { HA_PAIRS_MAX } from '@ringwatch/cluster/internal';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { preview } from '@ringwatch/metrics/internal';
-import { SampleBatch, type SampleRequest } from '@ringwatch/samples';
-import { labelLookupOf, withoutLabel } from '@ringwatch/samples/internal';
+import { SampleBatch, type HostSamples, type SampleRequest } from '@ringwatch/samples';
+import {
+  copyCells,
+  labelLookupOf,
+  listHistograms,
+  withoutLabel,
+  type RequestHistograms,
+} from '@ringwatch/samples/internal';
 import { senderNameOf, type Reporter } from '../reporter-limits.ts';
 import type { ReplicaElection, Verdict } from './replica-election.ts';
 import { SampleSummary } from './sample-summary.ts';
@@ -28,6 +34,8 @@ export interface FilteredRequest {
   readonly request: SampleRequest;
   /** The samples of standby replicas, and those whose time another replica has covered. */
   readonly dropped: number;
+  /** @internal As `dropped`, for native histograms. */
+  readonly droppedHistograms?: number;
 }
 
 interface Sender {
@@ -37,7 +45,7 @@ interface Sender {
   verdict?: Verdict;
 }
 
-/** One element per sample. */
+/** One element per sample: first the floats, and then the histograms. */
 interface Attribution {
   readonly bySample: readonly (Sender | undefined)[];
   /** Without the replica label. */
@@ -55,9 +63,10 @@ export class HaFilter {
   async filter(request: SampleRequest, reporter: Reporter): Promise<FilteredRequest> {
     const settings = this.options.settings();
     if (settings === undefined) return { request, dropped: 0 };
-    const { senders, bySample } = findSenders(request.batch, settings);
+    const hosts = [...request.batch.hosts, ...(request.histograms?.batch.hosts.map(selectAnchors) ?? [])];
+    const { senders, bySample } = findSenders(hosts, settings);
     if (senders.length === 0) return { request, dropped: 0 };
-    const keys = this.#summarise(request.batch, bySample, settings.replicaLabel);
+    const keys = this.#summarise(hosts, bySample, settings.replicaLabel);
     const { scope } = reporter;
     const client = bounded(senderNameOf(reporter));
     // A client must not displace the replica of hosts for which it may not report.
@@ -76,15 +85,23 @@ export class HaFilter {
     await Promise.all(senders.slice(0, HA_PAIRS_MAX).map(decide));
     const filtered = keepElected(request, { bySample, keys });
     this.options.onDropped(filtered.dropped);
-    return filtered;
+    if (request.histograms === undefined) return filtered;
+    const ofHistograms = bySample.slice(request.batch.size);
+    const { histograms, dropped } = keepElectedHistograms(request.histograms, ofHistograms, settings);
+    this.options.onDropped(dropped);
+    return { ...filtered, request: { ...filtered.request, histograms }, droppedHistograms: dropped };
   }
 
   /** Adds each sample to the summary of its sender. @returns the keys without the replica label. */
-  #summarise(batch: SampleBatch, bySample: Attribution['bySample'], replicaLabel: string): string[] {
+  #summarise(
+    hosts: readonly HostSamples[],
+    bySample: Attribution['bySample'],
+    replicaLabel: string,
+  ): string[] {
     const nowMs = Math.floor(this.options.clock.nowMs());
     const refusedAfterMs = nowMs + this.options.futureMaxMs();
     const keys: string[] = [];
-    for (const host of batch.hosts)
+    for (const host of hosts)
       for (const [i, sent] of host.keys.entries()) {
         const sender = bySample[keys.length];
         const key = sender === undefined ? sent : withoutLabel(sent, replicaLabel);
@@ -98,7 +115,7 @@ export class HaFilter {
 
 /** Every series is examined, because a relay such as vmagent mixes senders in one request. */
 function findSenders(
-  batch: SampleBatch,
+  hosts: readonly HostSamples[],
   { clusterLabel, replicaLabel }: HaSettings,
 ): { senders: Sender[]; bySample: (Sender | undefined)[] } {
   const byId = new Map<string, Sender>();
@@ -114,7 +131,7 @@ function findSenders(
     byId.set(id, last);
     return last;
   };
-  const bySample = batch.hosts.flatMap(({ keys }) => keys.map(senderOf));
+  const bySample = hosts.flatMap(({ keys }) => keys.map(senderOf));
   return { senders: [...byId.values()], bySample };
 }
 
@@ -135,6 +152,43 @@ function keepElected(request: SampleRequest, { bySample, keys }: Attribution): F
     }
   }
   return { request: { ...request, batch, invalid }, dropped };
+}
+
+/** The anchor of a histogram sample has its labels and its time. */
+function selectAnchors(host: HostSamples): HostSamples {
+  return copyCells(
+    host,
+    listHistograms(host).map(({ to }) => ({ from: to - 1, to })),
+  );
+}
+
+function keepElectedHistograms(
+  sent: RequestHistograms,
+  bySample: Attribution['bySample'],
+  { replicaLabel }: HaSettings,
+): { readonly histograms: RequestHistograms; readonly dropped: number } {
+  const batch = new SampleBatch();
+  let { invalid } = sent;
+  let count = 0;
+  let dropped = 0;
+  let position = 0;
+  for (const host of sent.batch.hosts) {
+    for (const { from, to } of listHistograms(host)) {
+      const sender = bySample[position];
+      const timeMs = host.timesMs[from] as number;
+      position++;
+      if (sender === undefined || accepts(sender.verdict, timeMs)) {
+        count++;
+        for (let i = from; i < to; i++) {
+          const key = host.keys[i] as string;
+          const kept = sender === undefined ? key : withoutLabel(key, replicaLabel);
+          batch.of(host.hostId).add(kept, timeMs, host.values[i] as number, host.isStaleAt(i));
+        }
+      } else if (sender.verdict !== undefined && sender.verdict.kind !== 'full') dropped++;
+      else invalid = { count: (invalid?.count ?? 0) + 1, first: invalid?.first ?? tooManyPairs(sender) };
+    }
+  }
+  return { histograms: { ...sent, batch, count, invalid }, dropped };
 }
 
 function accepts(verdict: Verdict | undefined, timeMs: number): boolean {

@@ -6,6 +6,7 @@
  * 2. A copied group is accepted only while its original is retained, which keeps its numbers valid.
  * 3. No state is kept per sample: readers and stores drop repeats.
  */
+import { HistogramSeries } from '@ringwatch/samples/internal';
 import type { SeriesDeletions } from '../deletion/series-deletions.ts';
 import type { HostTable } from '../host-table.ts';
 import type { HostKind, HostRecord } from '../host.ts';
@@ -37,6 +38,8 @@ interface State {
 export class ActiveSeries {
   /** Ascending in both fields. Only the first step can be before the retained log. */
   steps: SampleStep[] = [];
+  /** @internal The active series that store histograms. They follow from the keys, and are not saved. */
+  readonly histograms = new HistogramSeries();
   /** The table of every host that has had samples. */
   readonly #tables = new Map<HostRecord, SeriesTable>();
   #size = 0;
@@ -179,6 +182,7 @@ export class ActiveSeries {
   #count(table: SeriesTable, sign: 1 | -1): void {
     this.#size += sign * table.size;
     this.#keyLength += sign * table.keyLength;
+    this.histograms.updateAll(table.histograms, sign);
   }
 }
 

@@ -11,6 +11,7 @@
  */
 import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
 import { hasHostName } from '@ringwatch/samples';
+import { HistogramSeries } from '@ringwatch/samples/internal';
 import { readKeys, writeKeys } from './key-list.ts';
 import { isMachineKey } from './machine-metrics.ts';
 import { viewOf, type SampleGroup } from './sample-block.ts';
@@ -29,6 +30,8 @@ export class SeriesTable {
   hasHostName = false;
   /** Whether a key that this object has added identifies a machine. */
   hasMachineKey = false;
+  /** @internal The active series that store histograms. */
+  readonly histograms = new HistogramSeries();
   #keyLength = 0;
   /** By number. Undefined for a free number. */
   readonly #keys: (string | undefined)[] = [];
@@ -91,7 +94,7 @@ export class SeriesTable {
     for (const [number, key] of this.#keys.entries()) {
       if (key === undefined || !this.isActive(number) || !isDeleted(key, number)) continue;
       this.#inactive.add(number);
-      this.#keyLength -= key.length;
+      this.#countKey(key, -1);
     }
   }
 
@@ -106,7 +109,7 @@ export class SeriesTable {
     if (isCopy || this.#inactive.size === 0) return;
     for (let i = 0; i < count; i++) {
       const number = (codes[i] as number) >> 1;
-      if (this.#inactive.delete(number)) this.#keyLength += (this.#keys[number] as string).length;
+      if (this.#inactive.delete(number)) this.#countKey(this.#keys[number] as string, 1);
     }
   }
 
@@ -151,7 +154,7 @@ export class SeriesTable {
       if (key === undefined || (this.#lastIndexes[number] as number) >= firstIndex) continue;
       this.#numbers.delete(key);
       this.#keys[number] = undefined;
-      if (this.isActive(number)) this.#keyLength -= key.length;
+      if (this.isActive(number)) this.#countKey(key, -1);
       this.#inactive.delete(number);
     }
     this.freedIndex = index;
@@ -208,11 +211,16 @@ export class SeriesTable {
     if (number === this.#lastIndexes.length) this.#resize(Math.ceil(number * GROWTH) + 8);
     this.#keys[number] = key;
     this.#numbers.set(key, number);
-    this.#keyLength += key.length;
+    this.#countKey(key, 1);
     this.hasHostName ||= hasHostName(key);
     this.hasMachineKey ||= isMachineKey(key);
     this.#savedKeys = undefined;
     return number;
+  }
+
+  #countKey(key: string, sign: 1 | -1): void {
+    this.#keyLength += sign * key.length;
+    this.histograms.update(key, sign);
   }
 
   #listFreeNumbers(): void {

@@ -3,6 +3,7 @@
  * all senders, and is not replicated. Hot path: it keeps 16 bytes per series, and looks up no known key.
  */
 import type { PartitionState } from '@ringwatch/partition';
+import { findCut } from '@ringwatch/samples/internal';
 import type { TalliedSlice } from './sample-submissions.ts';
 
 export type OnConflict = (key: string, timeMs: number) => void;
@@ -34,6 +35,7 @@ export class ConflictDetector {
     if (isDerived || this.onConflict === undefined) return;
     const { keys, timesMs, values } = samples;
     const pairs = this.#pairsOf(table);
+    let reportedTo = from;
     for (let i = from; i < to; i++) {
       const number = numbers === undefined ? table.numberOf(keys[i] as string) : numbers[i - from];
       if (number === undefined || samples.isStaleAt(i)) continue;
@@ -42,8 +44,11 @@ export class ConflictDetector {
       if (timeMs > newestMs) {
         pairs[2 * number] = timeMs;
         pairs[2 * number + 1] = values[i] as number;
-      } else if (timeMs === newestMs && !Object.is(values[i], pairs[2 * number + 1]))
-        this.onConflict(keys[i] as string, timeMs);
+      } else if (timeMs === newestMs && i >= reportedTo && !Object.is(values[i], pairs[2 * number + 1])) {
+        // The cells of a histogram sample are one conflict, which its anchor names.
+        reportedTo = findCut(samples, i + 1);
+        this.onConflict(keys[reportedTo - 1] as string, timeMs);
+      }
     }
   }
 

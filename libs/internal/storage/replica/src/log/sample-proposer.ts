@@ -6,19 +6,23 @@
  * 2. A group that a trim, a deletion or a route change has outdated is proposed again, with keys only.
  * 3. New series beyond a limit, and hosts without packed history, are refused. The other samples are stored.
  * 4. The staleness marker of a deleted series counts as accepted, and is not stored.
+ * 5. All cells of a histogram sample are in one group, or in none.
  */
 import { Fault } from '@ringwatch/kernel';
 import { UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { QUOTA_RETRY_MS, ReportStatus, statusFault, type PartitionState } from '@ringwatch/partition';
 import { SampleEntryWriter, type SampleGroup } from '@ringwatch/partition/internal';
 import type { MetricMetadata } from '@ringwatch/samples';
+import { copyCells, findCut, listHistograms, type CellRange } from '@ringwatch/samples/internal';
 import { isLoneMarker } from '../deletion/lone-marker.ts';
 import type { ReplicaLog } from '../ports.ts';
 import type { SeriesBudget } from '../quota/series-budget.ts';
 import { ConflictDetector, type OnConflict } from './conflict-detector.ts';
 import type { RetainedLog } from './retained-log.ts';
 import type { TalliedSlice } from './sample-submissions.ts';
-import { cannotAdd, SeriesQuota, type SeriesLimits } from '../quota/series-quota.ts';
+import { cannotAdd, type SeriesLimits } from '../quota/series-limits.ts';
+import { HISTOGRAMS } from '../quota/series-owners.ts';
+import { SeriesQuota } from '../quota/series-quota.ts';
 
 export interface SampleProposerOptions {
   readonly state: PartitionState;
@@ -40,6 +44,8 @@ export interface SampleProposerOptions {
 interface EncodedSlice {
   readonly slice: TalliedSlice;
   readonly count: number;
+  /** For a slice of histograms: the cells of its group, and the number of their samples. */
+  readonly histograms?: { readonly cells: TalliedSlice; readonly count: number };
   /** The omitted staleness markers of deleted series. */
   readonly markers: number;
   /** The series that were written as keys. */
@@ -117,6 +123,7 @@ export class SampleProposer {
     const origin = { hostId, sender: slice.sender ?? UNKNOWN_CLIENT, isDerived: slice.isDerived };
     if (!this.#quota.admitsHost(slice, origin.sender))
       return { slice, count: 0, markers: 0, keys: [], fault: hostQuotaFault(slice) };
+    if (slice.areHistograms === true) return this.#encodeHistograms(writer, slice, usesNumbers);
     const keys: string[] = [];
     let fault: Fault | undefined;
     let markers = 0;
@@ -144,6 +151,45 @@ export class SampleProposer {
     return { slice, count, markers, keys, fault };
   }
 
+  #encodeHistograms(writer: SampleEntryWriter, slice: TalliedSlice, usesNumbers: boolean): EncodedSlice {
+    const { owners } = this.#quota;
+    const table = owners.tableOf(slice.samples.hostId);
+    if (table !== undefined) owners.claim(table, slice, HISTOGRAMS);
+    const { histograms, markers, fault } = this.#admitHistograms(slice);
+    const keys: string[] = [];
+    const admits = (key: string): boolean => {
+      keys.push(key);
+      return true;
+    };
+    const count = writer.add(histograms.cells, { table: usesNumbers ? table : undefined, admits });
+    if (keys.length > 0) this.#quota.chargeHost(slice, slice.sender ?? UNKNOWN_CLIENT);
+    else if (table !== undefined) this.#conflicts.observe(table, histograms.cells, writer.numbers);
+    return { slice, count, histograms, markers, keys, fault };
+  }
+
+  #admitHistograms(slice: TalliedSlice): Required<Pick<EncodedSlice, 'histograms' | 'markers' | 'fault'>> {
+    const { samples } = slice;
+    const quota = this.#quota.histograms;
+    const all = listHistograms(samples, slice);
+    const admitted: CellRange[] = [];
+    let fault: Fault | undefined;
+    let markers = 0;
+    this.#quota.settleApplied();
+    for (const range of all) {
+      const anchor = samples.keys[range.to - 1] as string;
+      if (this.#isLoneMarker(slice, anchor, range.to - 1)) {
+        markers++;
+        continue;
+      }
+      const excess = quota.reserveSample(samples, range);
+      if (excess === undefined) admitted.push(range);
+      else fault ??= quota.faultOf(excess, samples.hostId, anchor);
+    }
+    const copy = admitted.length === all.length ? undefined : copyCells(samples, admitted);
+    const cells = copy === undefined ? slice : { ...slice, samples: copy, from: 0, to: copy.size };
+    return { histograms: { cells, count: admitted.length }, markers, fault };
+  }
+
   #isLoneMarker({ samples }: TalliedSlice, key: string, position: number): boolean {
     if (!samples.isStaleAt(position)) return false;
     const { hostId, timesMs } = samples;
@@ -156,7 +202,7 @@ export class SampleProposer {
     const { series, hosts } = this.options.state;
     const outdated: TalliedSlice[] = [];
     let group = 0;
-    for (const { slice, count, markers, keys, fault } of encoded) {
+    for (const { slice, count, histograms, markers, keys, fault } of encoded) {
       const { samples, from, to, tally } = slice;
       const status = (count > 0 ? statuses?.[group++] : undefined) ?? ReportStatus.accepted;
       if (status === ReportStatus.schemaLost) outdated.push(slice);
@@ -165,11 +211,11 @@ export class SampleProposer {
       else if (status !== ReportStatus.accepted)
         tally.refuse(samples.hostId, to - from, statusFault(status) as Fault);
       else {
-        tally.accepted += count + markers;
+        tally.accepted += (histograms?.count ?? count) + markers;
         if (fault !== undefined) tally.refuse(samples.hostId, to - from - count - markers, fault);
         const table = keys.length > 0 ? series.tableOf(hosts.get(samples.hostId)) : undefined;
         for (const key of keys) table?.share(key);
-        if (table !== undefined) this.#conflicts.observe(table, slice);
+        if (table !== undefined) this.#conflicts.observe(table, histograms?.cells ?? slice);
       }
     }
     return outdated;
@@ -194,7 +240,9 @@ function halve(...[slices, metadata]: Content): readonly [Content, Content] | fa
     ];
   }
   if (only === undefined || only.to - only.from < 2) return false;
-  const middle = (only.from + only.to) >> 1;
+  const late = findCut(only.samples, (only.from + only.to) >> 1);
+  const middle = late < only.to ? late : findCut(only.samples, only.from + 1);
+  if (middle >= only.to) return false;
   return [
     [[{ ...only, to: middle }], []],
     [[{ ...only, from: middle }], []],

@@ -1,7 +1,7 @@
 /**
  * Group commit for samples: concurrent writes share log entries, and a large write is split over several.
  *
- * 1. An entry is full at {@link ENTRY_SAMPLES}.
+ * 1. An entry is full at {@link ENTRY_SAMPLES}. It exceeds them to complete a histogram sample.
  * 2. A write resolves when all its entries are applied. If one fails, the others may still be stored, which
  *    is safe because the sender's retry is idempotent.
  * 3. The queue is bounded. Writes beyond the limit are refused immediately.
@@ -9,6 +9,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { SampleSlice } from '@ringwatch/partition/internal';
 import type { HostSamples, MetricMetadata } from '@ringwatch/samples';
+import { findCut } from '@ringwatch/samples/internal';
 import { GroupCommit } from './group-commit.ts';
 
 export interface SampleWrite {
@@ -19,6 +20,11 @@ export interface SampleWrite {
   readonly isDerived?: boolean | undefined;
   /** The client to whose share the new series count. */
   readonly sender?: string | undefined;
+  /**
+   * @internal True if the hosts have only whole samples of a `HistogramWriter`. The leader then admits all
+   * cells of a sample or none, and `accepted` counts samples.
+   */
+  readonly areHistograms?: boolean | undefined;
 }
 
 /** Samples of one host that were not stored. An immediate retry would be refused too. */
@@ -50,6 +56,7 @@ export class SampleTally {
 
 export interface TalliedSlice extends SampleSlice {
   readonly tally: SampleTally;
+  readonly areHistograms?: boolean | undefined;
   readonly sender?: string | undefined;
 }
 
@@ -93,7 +100,8 @@ export class SampleSubmissions {
   }
 
   /** Resolves when the write is durable and applied. @throws {Fault} if a part of it may not be stored. */
-  async submit({ hosts, metadata, isDerived = false, sender }: SampleWrite): Promise<SampleOutcome> {
+  async submit(write: SampleWrite): Promise<SampleOutcome> {
+    const { hosts, metadata, isDerived = false, sender, areHistograms } = write;
     const { stopFault, waitingSize: waiting } = this.#commits;
     if (stopFault !== undefined) throw stopFault;
     const size = hosts.reduce((sum, samples) => sum + samples.size, metadata.length);
@@ -106,8 +114,8 @@ export class SampleSubmissions {
     for (const samples of hosts) {
       for (let from = 0; from < samples.size;) {
         const batch = this.#commits.stage();
-        const to = Math.min(samples.size, from + ENTRY_SAMPLES - batch.size);
-        batch.slices.push({ samples, from, to, isDerived, sender, tally });
+        const to = findCut(samples, Math.min(samples.size, from + ENTRY_SAMPLES - batch.size));
+        batch.slices.push({ samples, from, to, isDerived, sender, areHistograms, tally });
         batch.size += to - from;
         stored.add(batch.stored);
         from = to;

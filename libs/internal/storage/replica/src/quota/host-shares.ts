@@ -7,17 +7,18 @@ import { metricName } from '@ringwatch/metrics';
 import { labelLookupOf } from '@ringwatch/samples/internal';
 
 export class HostShares {
-  /** The number of series that are counted. */
-  size: number;
   readonly #targets: Shares;
   readonly #metrics: Shares;
 
-  /** @param keys the host's active and proposed series. */
+  /**
+   * @param keys the host's active and proposed floats.
+   * @param size their number as the caller counts it, by which it detects a change.
+   */
   constructor(
     readonly limit: number,
     keys: readonly string[],
+    public size: number,
   ) {
-    this.size = keys.length;
     this.#targets = divideBy(targetOf, limit, keys);
     this.#metrics = divideBy(metricName, limit, keys);
   }

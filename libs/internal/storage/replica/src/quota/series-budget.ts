@@ -4,6 +4,8 @@
  *
  * A follower cannot refuse series, and a leader knows only the senders of its own partitions. Brokers
  * therefore exchange their {@link SeriesUsage}, and all apply the budget of the fullest broker.
+ *
+ * The shares of senders ignore the series of histograms, which histogram-quota.ts admits.
  */
 import type { Clock } from '@ringwatch/kernel';
 import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
@@ -25,11 +27,15 @@ export interface SeriesUsage {
   readonly budgetBytes: number;
   /** The series of all replicas on the broker. */
   readonly usedBytes: number;
-  /** The led series minus the admitted series. Its sum over all brokers has no known sender. */
+  /** The part of `usedBytes` that stores native histograms. Brokers up to release 0.4.0 omit it. */
+  readonly histogramBytes?: number | undefined;
+  /** The led floats minus the admitted floats. Its sum over all brokers has no known sender. */
   readonly unownedBytes: number;
   /** The largest senders of the series that the broker admitted, largest first. */
   readonly senders: readonly (readonly [sender: string, bytes: number])[];
 }
+
+export type BrokerUsage = Pick<SeriesUsage, 'budgetBytes' | 'usedBytes' | 'histogramBytes'>;
 
 export interface SeriesBudgetOptions {
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>;
@@ -58,15 +64,23 @@ export class SeriesBudget {
     const holdings = this.#readOwnHoldings();
     const unownedBytes = this.#measureLed() - holdings.total;
     const senders = [...holdings].sort(([, a], [, b]) => b - a).slice(0, REPORTED_SENDERS_MAX);
-    return { budgetBytes: this.options.budgetBytes, usedBytes: this.#measureAll(), unownedBytes, senders };
+    const { budgetBytes, usedBytes, histogramBytes } = this.#measureAll();
+    return { budgetBytes, usedBytes, histogramBytes, unownedBytes, senders };
   }
 
-  /** The broker that uses the largest fraction of its budget. */
+  /** The usage of this broker and of its peers. */
+  get brokers(): readonly BrokerUsage[] {
+    return [this.#measureAll(), ...this.options.peers()];
+  }
+
+  /** The broker that uses the largest fraction of its budget, without histograms. */
   get fullest(): Pick<SeriesUsage, 'budgetBytes' | 'usedBytes'> {
-    let fullest = { budgetBytes: this.options.budgetBytes, usedBytes: this.#measureAll() };
-    for (const peer of this.options.peers())
-      if (peer.usedBytes / peer.budgetBytes > fullest.usedBytes / fullest.budgetBytes) fullest = peer;
-    return fullest;
+    return this.brokers
+      .map(({ budgetBytes, usedBytes, histogramBytes = 0 }) => ({
+        budgetBytes,
+        usedBytes: usedBytes - histogramBytes,
+      }))
+      .reduce((a, b) => (b.usedBytes / b.budgetBytes > a.usedBytes / a.budgetBytes ? b : a));
   }
 
   /** Registers the attribution of a new leader. */
@@ -126,16 +140,28 @@ export class SeriesBudget {
     return holdings;
   }
 
-  #measureAll(): number {
+  #measureAll(): BrokerUsage {
+    let usedBytes = 0;
+    let histogramBytes = 0;
+    for (const { state } of this.options.replicas()) {
+      usedBytes += this.#measure(state);
+      histogramBytes += this.#measureHistograms(state);
+    }
+    return { budgetBytes: this.options.budgetBytes, usedBytes, histogramBytes };
+  }
+
+  /** Without histograms. */
+  #measureLed(): number {
     let bytes = 0;
-    for (const { state } of this.options.replicas()) bytes += this.#measure(state);
+    for (const { state, isLeading } of this.options.replicas())
+      if (isLeading) bytes += this.#measure(state) - this.#measureHistograms(state);
     return bytes;
   }
 
-  #measureLed(): number {
-    let bytes = 0;
-    for (const { state, isLeading } of this.options.replicas()) if (isLeading) bytes += this.#measure(state);
-    return bytes;
+  #measureHistograms(state: PartitionState): number {
+    const active = state.series.histograms;
+    const { count = 0, keyLength = 0 } = this.#owners.get(state)?.pendingHistograms ?? {};
+    return estimateSeriesBytes(active.count + count, active.keyLength + keyLength);
   }
 
   #measure(state: PartitionState): number {

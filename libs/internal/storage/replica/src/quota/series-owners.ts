@@ -3,12 +3,17 @@
  * name senders, so an inherited series has no owner until its next sample arrives.
  *
  * A new series counts from the moment it is proposed, so concurrent entries cannot exceed a limit together.
+ * The series of histograms count for no sender, so that they do not reduce a sender's share of floats.
  */
 import { Holdings } from '@ringwatch/kernel/internal/shares';
 import type { PartitionState } from '@ringwatch/partition';
 import type { SampleSlice, SeriesTable } from '@ringwatch/partition/internal';
+import { HistogramSeries, isPartKey } from '@ringwatch/samples/internal';
 
 export type SeriesState = Pick<PartitionState, 'series' | 'hosts'>;
+
+/** The owner of all series that store histograms. */
+export const HISTOGRAMS = '(histograms)';
 
 interface HostOwners {
   readonly hostId: string;
@@ -21,6 +26,9 @@ export class SeriesOwners {
   /** The number of proposed series, and the total length of their keys. */
   pendingCount = 0;
   pendingKeyLength = 0;
+  /** The proposed series that store histograms. */
+  readonly pendingHistograms = new HistogramSeries();
+  readonly #pendingHistogramsByHost = new Map<string, HistogramSeries>();
   readonly #counts = new Holdings();
   readonly #keyLengths = new Holdings();
   readonly #hosts = new Map<SeriesTable, HostOwners>();
@@ -51,8 +59,15 @@ export class SeriesOwners {
     return this.#pending.get(hostId);
   }
 
+  /** The number of a host's active and proposed series that store histograms. */
+  countHistogramsOf(hostId: string): number {
+    const active = this.tableOf(hostId)?.histograms.count ?? 0;
+    return active + (this.#pendingHistogramsByHost.get(hostId)?.count ?? 0);
+  }
+
   /** Counts a new series until it is settled. */
   propose(hostId: string, key: string, sender: string): void {
+    if (sender === HISTOGRAMS) this.#countPendingHistogram(hostId, key, 1);
     const pending = this.#pending.get(hostId) ?? new Map<string, string>();
     pending.set(key, sender);
     this.#pending.set(hostId, pending);
@@ -72,6 +87,7 @@ export class SeriesOwners {
       const sender = pending.get(key);
       if (sender === undefined) continue;
       pending.delete(key);
+      if (sender === HISTOGRAMS) this.#countPendingHistogram(hostId, key, -1);
       this.pendingCount--;
       this.pendingKeyLength -= key.length;
       this.#count(sender, key, -1);
@@ -101,7 +117,8 @@ export class SeriesOwners {
       const key = samples.keys[i] as string;
       const number = table.numberOf(key, guess);
       if (number === undefined) continue;
-      if (owners.senders[number] === undefined) this.#assign(owners, number, key, sender);
+      if (owners.senders[number] === undefined)
+        this.#assign(owners, number, key, isPartKey(key) ? HISTOGRAMS : sender);
       guess = number + 1;
     }
   }
@@ -126,7 +143,16 @@ export class SeriesOwners {
     this.#count(sender, key, 1);
   }
 
+  #countPendingHistogram(hostId: string, key: string, sign: 1 | -1): void {
+    const ofHost = this.#pendingHistogramsByHost.get(hostId) ?? new HistogramSeries();
+    ofHost.update(key, sign);
+    this.pendingHistograms.update(key, sign);
+    if (ofHost.count === 0) this.#pendingHistogramsByHost.delete(hostId);
+    else this.#pendingHistogramsByHost.set(hostId, ofHost);
+  }
+
   #count(sender: string, key: string, sign: 1 | -1): void {
+    if (sender === HISTOGRAMS) return;
     this.#counts.add(sender, sign);
     this.#keyLengths.add(sender, sign * key.length);
   }

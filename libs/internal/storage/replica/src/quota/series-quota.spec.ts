@@ -10,7 +10,7 @@ import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import { estimateHostBytes } from './host-owners.ts';
 import { estimateSeriesBytes, SeriesBudget, type SeriesUsage } from './series-budget.ts';
 import { SeriesOwners } from './series-owners.ts';
-import type { SeriesLimits } from './series-quota.ts';
+import type { SeriesLimits } from './series-limits.ts';
 
 const SERIES_BYTES = estimateSeriesBytes(1, 8);
 

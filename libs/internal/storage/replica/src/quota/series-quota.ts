@@ -1,22 +1,18 @@
 /**
  * Admits new series on the leader, before they are proposed. Each limit has a reserve for the senders that
- * did not fill it. Samples of active series are never refused.
+ * did not fill it. Samples of active series are never refused. The series of histograms do not count here.
  */
 import { Fault } from '@ringwatch/kernel';
 import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
-import type { Limits } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import { isMachineKey, KEY_BYTES_MAX, type SampleSlice } from '@ringwatch/partition/internal';
+import { isPartKey, selectFloatKeys } from '@ringwatch/samples/internal';
+import { HistogramQuota } from './histogram-quota.ts';
 import type { HostAdmission } from './host-owners.ts';
 import { HostShares } from './host-shares.ts';
 import { estimateSeriesBytes, explainBudget, type SeriesBudget } from './series-budget.ts';
+import { cannotAdd, explainLimit, KEYS_LENGTH_MAX, type SeriesLimits } from './series-limits.ts';
 import { SeriesOwners } from './series-owners.ts';
-
-export type SeriesLimits = Required<Pick<Limits, 'seriesPerHostMax' | 'seriesPerPartitionMax'>>;
-
-/** The total length of a partition's active keys. */
-const KEYS_LENGTH_MAX = 512 * 2 ** 20;
-const QUOTED_LENGTH_MAX = 200;
 
 type Excess = keyof SeriesLimits | 'keys' | 'key' | 'budget';
 
@@ -34,6 +30,7 @@ interface SenderShares {
 
 export class SeriesQuota {
   readonly owners: SeriesOwners;
+  readonly histograms: HistogramQuota;
   /** Opened by the first new series of each entry. */
   #shares: SenderShares | undefined;
   /** The hosts at their limit. Counting their series is costly, so it is repeated only after a change. */
@@ -46,14 +43,22 @@ export class SeriesQuota {
     private readonly budget: SeriesBudget | undefined,
   ) {
     this.owners = new SeriesOwners(state);
+    this.histograms = new HistogramQuota(state, limits, this.owners, budget);
     budget?.track(state, this.owners);
   }
 
   /** Call it before the series of each entry are reserved. */
   beginEntry(): void {
     this.#shares = undefined;
+    this.histograms.beginEntry();
     for (const [hostId, { limit }] of this.#fullHosts)
       if (this.#countOf(hostId) < limit) this.#fullHosts.delete(hostId);
+  }
+
+  /** Call it before series are counted: an applied series counts twice until it is settled. */
+  settleApplied(): void {
+    if (this.#settledIndex !== this.state.appliedIndex) this.owners.settleApplied();
+    this.#settledIndex = this.state.appliedIndex;
   }
 
   /** Returns false if the slice would create a host beyond the sender's share of the hourly quota. */
@@ -83,6 +88,7 @@ export class SeriesQuota {
     const { hostId, sender } = origin;
     if (this.isCounted(hostId, key)) return undefined;
     this.#shares ??= this.#openShares();
+    if (isPartKey(key)) return this.histograms.reservePart(hostId, key);
     const excess = this.#findExcess(this.#shares, origin, key);
     if (excess !== undefined) return excess;
     this.owners.propose(hostId, key, sender);
@@ -98,16 +104,12 @@ export class SeriesQuota {
     const series = cannotAdd(hostId, key);
     if (excess === 'key')
       return new Fault('invalid_argument', `${series}: its key exceeds ${KEY_BYTES_MAX} bytes; shorten it`);
+    if (isPartKey(key)) return this.histograms.faultOf(excess, hostId, key);
     if (excess === 'budget') {
       const why = explainBudget(this.budget as SeriesBudget, sender);
       return new Fault('resource_exhausted', `${series}: ${why}`, { reason: 'series_budget' });
     }
-    const owner = excess === 'seriesPerHostMax' ? 'the host' : 'its partition';
-    const why =
-      excess === 'keys'
-        ? `the keys of its partition's active series exceed ${KEYS_LENGTH_MAX / 2 ** 20} MiB; drop labels`
-        : `${owner} has reached the limit of ${this.limits()[excess]} active series; ` +
-          `drop series at the sender or raise limits.${excess}`;
+    const why = explainLimit(excess, this.limits());
     return new Fault('resource_exhausted', `${series}: ${why}`, { reason: 'series_limit' });
   }
 
@@ -122,10 +124,12 @@ export class SeriesQuota {
 
   #openShares(): SenderShares {
     const { owners, state } = this;
-    if (this.#settledIndex !== state.appliedIndex) owners.settleApplied();
-    this.#settledIndex = state.appliedIndex;
-    const count = state.series.size + owners.pendingCount;
-    const keyLength = state.series.keyLength + owners.pendingKeyLength;
+    this.settleApplied();
+    const { histograms } = state.series;
+    const { pendingCount, pendingKeyLength, pendingHistograms } = owners;
+    const count = state.series.size + pendingCount - histograms.count - pendingHistograms.count;
+    const keyLength =
+      state.series.keyLength + pendingKeyLength - histograms.keyLength - pendingHistograms.keyLength;
     const readCounts = (): Holdings => new Holdings(owners.counts).fillTo(count);
     const readKeyLengths = (): Holdings => new Holdings(owners.keyLengths).fillTo(keyLength);
     return {
@@ -142,23 +146,23 @@ export class SeriesQuota {
     let shares = this.#fullHosts.get(hostId);
     if (shares?.size !== count || shares.limit !== limit) {
       const proposed = this.owners.pendingOf(hostId)?.keys() ?? [];
-      shares = new HostShares(limit, [...this.state.series.keysOf(hostId), ...proposed]);
+      shares = new HostShares(
+        limit,
+        selectFloatKeys([...this.state.series.keysOf(hostId), ...proposed]),
+        count,
+      );
       this.#fullHosts.set(hostId, shares);
     }
     return shares.admits(key, isDerived);
   }
 
   #countOf(hostId: string): number {
-    return this.state.series.countOf(hostId) + (this.owners.pendingOf(hostId)?.size ?? 0);
+    const all = this.state.series.countOf(hostId) + (this.owners.pendingOf(hostId)?.size ?? 0);
+    return all - this.owners.countHistogramsOf(hostId);
   }
 }
 
 function describeHost({ samples, from, to }: SampleSlice, sender: string): HostAdmission {
   const kind = samples.keys.slice(from, to).some(isMachineKey) ? 'machine' : 'other';
   return { hostId: samples.hostId, sender, kind, columns: 0 };
-}
-
-/** The start of the message about a refused series. */
-export function cannotAdd(hostId: string, key: string): string {
-  return `cannot add series ${key.slice(0, QUOTED_LENGTH_MAX)} of host ${JSON.stringify(hostId)}`;
 }
