@@ -59,13 +59,18 @@ function listHelps(command: Command, parents: readonly string[]): Help[] {
   const words = [...parents, command.name()];
   const children = command.commands.flatMap((child) => listHelps(child, words));
   const isOnlyGroup = children.length > 0 && command.options.length === 0;
-  return isOnlyGroup ? children : [{ words, text: helpOf(command) }, ...children];
+  return isOnlyGroup ? children : [{ words, text: withoutPlainUsage(helpOf(command)) }, ...children];
 }
 
 /** Omits `--help`, which every command has. */
 function helpOf(command: Command): string {
   const help = command.configureHelp({ ...command.configureHelp(), helpWidth: HELP_WIDTH }).helpInformation();
   return help.replace(/^ {2}-h, --help .*\n/m, '').replace(/\nOptions:\n(?=\n|$)/, '');
+}
+
+/** Omits a usage line without arguments, which would repeat the heading. */
+function withoutPlainUsage(help: string): string {
+  return help.replace(/^Usage: [a-z -]+ \[options\]\n\n/, '');
 }
 
 function section(words: readonly string[], help: string): string {
@@ -80,6 +85,7 @@ Run the command as \`npx ringwatch\` in a clone, or in the directory where you
 [installed](../operations/install.md) the package. The flags of the server commands and the agent are in the
 [flags reference](flags.md). See also the [exit codes](../operations/processes.md#exit-codes).
 Options that several commands have are described once, under [Shared options](#shared-options).
+A command without a usage line takes no arguments.
 
 With \`--json\`, a command prints one JSON object on standard output. \`watch\` and the server commands always
 print JSON lines, \`status --watch\` prints one object per refresh, and \`store export -\` prints only the
