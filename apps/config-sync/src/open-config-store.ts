@@ -5,6 +5,7 @@ import { RecoverySources } from '@ringwatch/config-store/internal';
 import { checkDashboard } from '@ringwatch/dashboards/schema';
 import type { Logger } from '@ringwatch/kernel';
 import { parseSelector } from '@ringwatch/promql';
+import { refusePartMatchers } from '@ringwatch/samples/internal';
 import type { ConsulLogin } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
 import { ClusterVersion } from './cluster-version.ts';
@@ -41,7 +42,7 @@ export async function openConfigStore(
     hasHistograms: () => version.has('histograms'),
     hasRollupRetention: () => version.has('rollupRetention'),
     hasBuckets: () => version.has('buckets'),
-    checkSelector: parseSelector,
+    checkSelector: (selector: string) => refusePartMatchers(parseSelector(selector)),
   };
   const store = new ConfigStore({
     kv,

@@ -47,3 +47,8 @@ test('a write is refused with every invalid field', () => {
   const document = { ...load, expression: 'load1[5m]', annotations: { a: 'ok', b: '{{' } };
   expect(() => checkRuleDocument(document)).toThrow(/expression: 1:1: .*range vector; annotations\.b: 1:3: /);
 });
+
+test('an expression cannot select the parts of a histogram', () => {
+  const document = { ...load, expression: 'sum(x{"~part"="sum"}) > 1' };
+  expect(() => checkRuleDocument(document)).toThrow(/1:5: .*"~part", which is reserved/);
+});

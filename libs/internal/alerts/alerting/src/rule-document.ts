@@ -1,7 +1,8 @@
 /** Turns the documents of the family `alert-rules` into rules, and checks their expressions and templates. */
 import { Fault } from '@ringwatch/kernel';
-import { METRIC_NAME, ParseError, typeOf, type Position } from '@ringwatch/promql';
+import { METRIC_NAME, ParseError, selectorsOf, typeOf, type Position } from '@ringwatch/promql';
 import { listSelectors, parseBounded } from '@ringwatch/promql/internal';
+import { hasPartMatcher, PART_LABEL_PROBLEM } from '@ringwatch/samples/internal';
 import { isUnreservedKey } from './built-in-rules.ts';
 import type { AlertLabels, Rule } from './rule.ts';
 import { compileTemplate, TemplateError } from './template/template.ts';
@@ -66,7 +67,10 @@ const SEVERITIES = ['info', 'warning', 'critical'] as const;
 const checked = new WeakMap<RuleDocument, string>();
 
 function checkExpression(text: string): void {
-  const type = typeOf(parseBounded(text));
+  const expression = parseBounded(text);
+  const ofParts = selectorsOf(expression).find(({ matchers }) => hasPartMatcher(matchers));
+  if (ofParts !== undefined) throw new ParseError(ofParts.position, PART_LABEL_PROBLEM);
+  const type = typeOf(expression);
   if (type === 'vector' || type === 'scalar') return;
   const name = type === 'string' ? 'string' : 'range vector';
   throw new ParseError(START, `a rule needs an instant vector or a scalar, not a ${name}`);

@@ -62,4 +62,5 @@ export {
   listHistograms,
   type CellRange,
 } from './histograms/whole-samples.ts';
+export { hasPartMatcher, PART_LABEL_PROBLEM, refusePartMatchers } from './histograms/part-matchers.ts';
 export { splitHistogram } from './histograms/split-histogram.ts';

@@ -1,18 +1,41 @@
 /** Sends imported series to a {@link QueryBench}, and keeps the samples that queries must see. */
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { MemorySource } from '@ringwatch/promql';
+import { NO_BUCKETS, type Histogram } from '@ringwatch/promql/internal/histograms';
 import { hostOfSeries, SampleBatch } from '@ringwatch/samples';
+import { splitHistogram } from '@ringwatch/samples/internal';
 import type { QueryBench } from './query-bench.suite.ts';
 
 type Value = number | 'stale';
 type PlainLabels = Readonly<Record<string, string>>;
 export type Sample = readonly [labels: PlainLabels, timeMs: number, value: Value];
 
-export async function submitSamples(bench: QueryBench, samples: readonly Sample[]): Promise<void> {
+export type HistogramSample = readonly [labels: PlainLabels, timeMs: number, value: Histogram];
+
+/** A histogram of schema 0. `counts` are those of the buckets (0.5, 1], (1, 2] and so on. */
+export function histogramOf(sum: number, ...counts: number[]): Histogram {
+  return {
+    schema: 0,
+    count: counts.reduce((total, count) => total + count, 0),
+    sum,
+    zeroThreshold: 0,
+    zeroCount: 0,
+    positive: { indexes: [...counts.keys()], counts },
+    negative: NO_BUCKETS,
+    resetHint: 'unknown',
+  };
+}
+
+export async function submitSamples(
+  bench: QueryBench,
+  samples: readonly (Sample | HistogramSample)[],
+): Promise<void> {
   const batch = new SampleBatch();
   for (const [{ __name__: name = '', ...labels }, timeMs, value] of samples) {
     const ofHost = batch.of(hostOfSeries((label) => labels[label]));
-    ofHost.add(formatSeriesKey(name, labels), timeMs, Number(value), value === 'stale');
+    const key = formatSeriesKey(name, labels);
+    if (typeof value === 'object') splitHistogram(ofHost, key, timeMs, value);
+    else ofHost.add(key, timeMs, Number(value), value === 'stale');
   }
   const sent = Promise.all(
     batch.hosts.map((host) =>

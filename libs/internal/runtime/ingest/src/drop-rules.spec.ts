@@ -69,3 +69,11 @@ test('a report loses the matching values, and refusals keep their positions', as
   expect([accepted, refusals.map(({ index }) => index)]).toEqual([3, [1, 4]]);
   expect(dropped).toEqual({ imported: 0, reported: 3 });
 });
+
+test('a rule drops all parts of a histogram, and is ignored if it names a part', async () => {
+  const { setting, store } = open('x{a="1"}');
+  const keys = ['x{a="1","~part"="sum"}', 'x{a="1"}'];
+  expect((await store(keys)).active).toBeUndefined();
+  setting.selectors = ['x{"~part"="sum"}'];
+  expect((await store(keys)).active).toEqual(keys);
+});

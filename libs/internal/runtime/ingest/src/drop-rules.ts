@@ -7,7 +7,7 @@ import { Block, encodeBlock, type Labels, type Report, type Schema } from '@ring
 import { coversKey, Mask, toKeySelectors, type KeySelectors } from '@ringwatch/partition/internal/tombstones';
 import { parseSelector } from '@ringwatch/promql';
 import { HostSamples } from '@ringwatch/samples';
-import { parsePartKey } from '@ringwatch/samples/internal';
+import { parsePartKey, refusePartMatchers } from '@ringwatch/samples/internal';
 import { LRUCache } from 'lru-cache';
 import type { Checked } from './request-writer.ts';
 
@@ -90,7 +90,7 @@ export class DropRules {
   #load(texts: readonly string[] | undefined): void {
     this.#texts = texts;
     this.#selectors = (texts ?? []).flatMap(
-      (text) => this.#unlessInvalid(text, () => [parseSelector(text)]) ?? [],
+      (text) => this.#unlessInvalid(text, () => [refusePartMatchers(parseSelector(text))]) ?? [],
     );
     this.#verdicts.clear();
     this.#keyLength = 0;

@@ -5,7 +5,7 @@ type Labels = Readonly<Record<string, string>>;
 /** The value is text, because JSON has no `NaN` or `+Inf`. */
 type Sample = readonly [seconds: number, value: string];
 
-/** The bucket includes its upper bound with rule 0, its lower bound with 1, neither with 2, and both with 3. */
+/** Rule 0 includes the upper bound, 1 the lower bound, 2 neither, and 3 both. */
 export type QueryBucket = readonly [rule: 0 | 1 | 2 | 3, lower: string, upper: string, count: string];
 
 export interface QueryHistogram {

@@ -1,5 +1,6 @@
 /** Splits a request among the sources: each source receives the slices that the earlier sources have left. */
 import { HostScope } from '@ringwatch/access';
+import { PART_LABEL, refusePartMatchers } from '@ringwatch/samples/internal';
 import { intersectionOf, possibleHostsOf } from '../model/selector-hosts.ts';
 import { isEmptyBatch, SEVERAL_HOSTS, type Batch, type SeriesOrigin } from '../sources/batch.ts';
 import { isListingFull } from '../sources/listings.ts';
@@ -10,6 +11,7 @@ import type {
   Feedback,
   ListedSeries,
   Listing,
+  ListRequest,
   Selector,
   SeriesRequest,
   Slice,
@@ -29,6 +31,7 @@ export class Planner<R extends Selector> {
     private readonly feedback: Feedback = {},
   ) {
     const { startMs, endMs, matchers, origin, scope } = request;
+    refusePartMatchers(matchers);
     const possible = possibleHostsOf(matchers);
     const hostIds = intersectionOf(origin === 'reported' ? possible.reported : possible.all, request.hostIds);
     this.#whole = { startMs, endMs, hostIds };
@@ -67,8 +70,14 @@ export class Planner<R extends Selector> {
   }
 
   /** @returns the slices that no source has listed. */
-  async list(sources: readonly Source[], listing: Listing): Promise<readonly Slice[]> {
+  async list(
+    this: Planner<ListRequest>,
+    sources: readonly Source[],
+    listing: Listing,
+  ): Promise<readonly Slice[]> {
+    const { withParts = false } = this.request;
     const add = (series: ListedSeries): void => {
+      if (!withParts && series.origin === 'imported' && PART_LABEL in series.labels) return;
       if (this.admits(series.hostId, series.origin)) listing.add(series);
     };
     let slices = this.#initialSlices();

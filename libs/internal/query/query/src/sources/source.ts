@@ -148,6 +148,8 @@ export interface ListRequest extends Selector, Pick<SeriesRequest, 'isDurable'> 
    * each active series is listed exactly once.
    */
   readonly isActiveOnly?: boolean;
+  /** Also lists the parts of native histograms. By default, a histogram is one series. */
+  readonly withParts?: boolean;
 }
 
 export interface ListedSeries {

@@ -10,6 +10,7 @@ import {
   type KeySelectors,
 } from '@ringwatch/partition/internal/tombstones';
 import { formatLabels, METRIC_NAME, parseSelector } from '@ringwatch/promql';
+import { PART_LABEL, refusePartMatchers } from '@ringwatch/samples/internal';
 import { targetLabels } from '../../model/host-labels.ts';
 import { UP } from '../../model/up.ts';
 import { listDerived, listStored } from '../../select/select.ts';
@@ -43,7 +44,13 @@ export async function planDeletion(
   const startMs = Math.max(0, Math.ceil(request.startMs ?? 0));
   const endMs = Math.min(END_OF_TIME_MS, Math.floor(request.endMs ?? Infinity));
   const scope = request.onlyHosts?.patterns;
-  const requests = selectors.map((matchers): ListRequest => ({ matchers, startMs, endMs, scope }));
+  const requests = selectors.map((matchers): ListRequest => ({
+    matchers,
+    startMs,
+    endMs,
+    scope,
+    withParts: true,
+  }));
   const found = new FoundSeries(context);
   if (startMs <= endMs) {
     await listStored(context, requests, found.listing('stored'));
@@ -103,6 +110,8 @@ class FoundSeries {
   }
 
   #add({ hostId, origin, labels }: ListedSeries, kind: 'stored' | 'derived'): void {
+    // A histogram counts once, but its host needs a tombstone even if a cut write has left only parts.
+    if (origin === 'imported' && PART_LABEL in labels) return void this.importing.add(hostId);
     const text = formatLabels(labels);
     const digest = hash('sha1', text, 'binary').slice(0, 8);
     const isUp = origin !== 'imported' && labels[METRIC_NAME] === UP;
@@ -130,7 +139,9 @@ function parseSelectors({ selectors, startMs = 0, endMs = 0, onlyHosts }: Delete
   if (Number.isNaN(startMs) || Number.isNaN(endMs)) throw invalid('a time of the deletion is NaN');
   if ((onlyHosts?.patterns.length ?? 0) > PATTERNS_MAX)
     throw invalid(`the deletion has more than ${PATTERNS_MAX} host patterns`);
-  return selectors.map((text) => parseSelector(text).map(({ name, type, value }) => ({ name, type, value })));
+  return selectors.map((text) =>
+    refusePartMatchers(parseSelector(text)).map(({ name, type, value }) => ({ name, type, value })),
+  );
 }
 
 /** The series of reports carry the current labels of their host. */

@@ -1,6 +1,7 @@
 /** The statistics of `/status/tsdb`, computed from the keys of the active series. */
 import { Fault } from '@ringwatch/kernel';
 import { compareText, METRIC_NAME } from '@ringwatch/promql';
+import { PART_LABEL } from '@ringwatch/samples/internal';
 import { UP } from '../../model/up.ts';
 import { listStored } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
@@ -42,6 +43,7 @@ export async function tsdbStatus(
     origin: withReports ? undefined : 'imported',
     isActiveOnly: true,
     isDurable: true,
+    withParts: true,
   };
   await listStored(context, [request], {
     of: 'series',
@@ -69,7 +71,8 @@ class LabelCounts {
     else this.#widenTimes(lifetime);
     this.#head.numSeries++;
     this.#byHost.set(hostId, (this.#byHost.get(hostId) ?? 0) + 1);
-    for (const name in labels) this.#count(name, labels[name] as string);
+    // A part counts as a series of its histogram, but no selector may name its label.
+    for (const name in labels) if (name !== PART_LABEL) this.#count(name, labels[name] as string);
     this.context.checkMemory(this.#bytes);
   }
 

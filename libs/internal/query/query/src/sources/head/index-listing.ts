@@ -3,6 +3,7 @@
  * is left to later sources.
  */
 import type { Labels } from '@ringwatch/promql';
+import { PART_LABEL } from '@ringwatch/samples/internal';
 import { listValues, type Steps } from '@ringwatch/series-index';
 import { upReachMs } from '../../model/up.ts';
 import { isListingFull } from '../listings.ts';
@@ -28,7 +29,7 @@ export class IndexListing {
       if (listing.of === 'values') yield* this.#walk(head, listing.name, (value) => !found.has(value));
       else
         for (const name of head.index.names())
-          if (!found.has(name)) yield* this.#walk(head, name, () => !found.has(name));
+          if (!found.has(name) && name !== PART_LABEL) yield* this.#walk(head, name, () => !found.has(name));
     }
   }
 

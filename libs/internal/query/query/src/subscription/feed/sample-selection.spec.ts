@@ -32,3 +32,11 @@ test('a long series is split into pages with its staleness markers', () => {
   expect(pages.flat().flatMap((slice) => slice.values)).toEqual(values);
   expect(pages.flat().flatMap((slice) => slice.stale.map((at) => slice.timestampsMs[at]))).toEqual(stale);
 });
+
+test('a subscription has the count of a histogram, and cannot name its parts', () => {
+  const part = 'm{a="1","~part"="sum"}';
+  const { matchesSeries } = compile({ metricNames: ['m'] });
+  expect([part, 'm{a="1"}'].filter((key) => matchesSeries(key, undefined))).toEqual(['m{a="1"}']);
+  expect(() => compile({ seriesKeys: [part] })).toThrow('reserved');
+  expect(() => compile({ labels: { '~part': 'sum' } })).toThrow('reserved');
+});

@@ -3,8 +3,9 @@ import { HostScope, PATTERNS_MAX } from '@ringwatch/access';
 import type { SampleFilter } from '@ringwatch/contracts';
 import { Fault, TokenBucket, type Clock } from '@ringwatch/kernel';
 import { compileFilter, encodeFrame, parseClientFrame, PATTERN_LENGTH_MAX } from '@ringwatch/live';
-import { parseSeriesKey } from '@ringwatch/metrics';
+import { parseSeriesKey, queriedSeriesKey } from '@ringwatch/metrics';
 import type { SampleSelection } from '@ringwatch/replica/internal';
+import { isPartKey, PART_LABEL, PART_LABEL_PROBLEM } from '@ringwatch/samples/internal';
 
 /** The time per second that a broker spends on selecting samples, for all subscriptions and relays. */
 const BUDGET_MS_PER_SECOND = 250;
@@ -13,11 +14,13 @@ const BUDGET_BURST_MS = 10;
 /** A process has one clock, and therefore one budget. */
 const budgets = new WeakMap<Clock, TokenBucket>();
 
-/** @throws {Fault} `invalid_argument` if the filter exceeds a limit of the live protocol. */
+/** @throws {Fault} `invalid_argument` if the filter exceeds a limit of the live protocol, or names parts. */
 export function compileSelection(wire: SampleFilter, clock: Clock): SampleSelection {
   const hosts = { ids: wire.hostIds, globs: wire.hostGlobs, labels: wire.labels };
   const metrics = { names: wire.metricNames, globs: wire.metricGlobs, series: wire.seriesKeys };
   parseClientFrame(encodeFrame({ type: 'subscribe', id: 'check', hosts, metrics }));
+  if (PART_LABEL in wire.labels || wire.seriesKeys.map(queriedSeriesKey).some(isPartKey))
+    throw new Fault('invalid_argument', PART_LABEL_PROBLEM);
   const filter = compileFilter({ hosts, metrics });
   const scope = compileScope(wire.scope);
   const hasLabels = Object.keys(wire.labels).length > 0;
@@ -28,7 +31,7 @@ export function compileSelection(wire: SampleFilter, clock: Clock): SampleSelect
     budget,
     matchesHost: (hostId) => scope.has(hostId) && filter.matchesId(hostId),
     matchesSeries: (key, hostLabels) => {
-      if (!filter.matchesSeries(key)) return false;
+      if (!filter.matchesSeries(key) || isPartKey(key)) return false;
       // A host that only an exporter describes has no labels, so the labels of the series count too.
       return (
         !hasLabels ||
