@@ -2,6 +2,7 @@
 import { isCounter, STATS } from '@ringwatch/metrics';
 import { createRowRollup, readRow, type Rollup } from '@ringwatch/metrics/internal';
 import { firstAbove } from '@ringwatch/promql/internal';
+import { isPartKey } from '@ringwatch/samples/internal';
 import type { Steps } from '@ringwatch/series-index';
 import type { Condensed, Condenser } from '@ringwatch/top-k/internal';
 import type { TimeRange } from '../model/expiry.ts';
@@ -51,13 +52,19 @@ export function* feedSink(
       yield* feedSummaries(sink, batch.summaries);
     for (const series of seriesInSeconds(batch)) {
       if (series.key === REPORTS_KEY) sink.addReports?.(series.timestamps);
-      else if (sink.wants?.(hostId, series.key) ?? true) {
+      else if (isWanted(sink, batch, series.key)) {
         const skipped = feedSeries(sink, hostId, series, range);
         if (skipped !== undefined) unusable.push(skipped);
       }
       yield series.values.length;
     }
   }
+}
+
+/** A typed query sees only the count of a native histogram. */
+function isWanted({ wants }: SeriesSink, { host, origin }: Batch, key: string): boolean {
+  if (origin === 'imported' && isPartKey(key)) return false;
+  return wants?.(host.hostId, key) ?? true;
 }
 
 /** Hot path. */

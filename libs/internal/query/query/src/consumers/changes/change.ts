@@ -1,7 +1,7 @@
 /** Turns the departure of one series into an entry of the ranking. */
 import { formatLabels, type Labels, type Series } from '@ringwatch/promql';
 import { findDeparture, type Departure } from './departure.ts';
-import type { Periods } from './step-values.ts';
+import type { ComparedSeries, Periods } from './step-values.ts';
 
 export interface Change extends Departure {
   readonly hostId: string;
@@ -32,7 +32,7 @@ export class ChangeScorer {
   ) {}
 
   /** @param series has only usable samples, and at least one. */
-  score(hostId: string, series: Series): Scored {
+  score(hostId: string, series: ComparedSeries): Scored {
     const departure = findDeparture(series, this.periods, this.nowMs - IN_FLIGHT_MS);
     if (departure === undefined) return {};
     if (departure.score < SCORE_MIN) return { departure };

@@ -3,7 +3,13 @@
  * an equal departure of its own. Decision 0058 gives the reasons for each term.
  */
 import type { Series } from '@ringwatch/promql';
-import { behavesAsCounter, reduceToSteps, type Periods, type StepValues } from './step-values.ts';
+import {
+  behavesAsCounter,
+  reduceToSteps,
+  type ComparedSeries,
+  type Periods,
+  type StepValues,
+} from './step-values.ts';
 
 interface Finding {
   readonly kind: 'rose' | 'fell' | 'stalled' | 'missing' | 'new';
@@ -36,7 +42,11 @@ const PAUSE_TOLERANCE = 2;
  * @param settledMs later samples may still be in flight, and do not count as missing.
  * @returns undefined if the series has too few samples for a comparison.
  */
-export function findDeparture(series: Series, periods: Periods, settledMs: number): Departure | undefined {
+export function findDeparture(
+  series: ComparedSeries,
+  periods: Periods,
+  settledMs: number,
+): Departure | undefined {
   const isRate = behavesAsCounter(series);
   const steps = reduceToSteps(series, isRate, periods);
   const guardMs = periods.startMs - GUARD_SHARE * (periods.startMs - periods.baselineStartMs);

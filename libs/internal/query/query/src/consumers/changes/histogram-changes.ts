@@ -5,7 +5,14 @@
 import { formatLabels, METRIC_NAME, type Labels, type Series } from '@ringwatch/promql';
 import { isCounterReset } from '@ringwatch/promql/internal';
 import { ChangeRanking } from './change-ranking.ts';
-import { formatChartQuery, SERIES_PER_METRIC_MAX, type Change, type ChangeScorer } from './change.ts';
+import {
+  formatChartQuery,
+  SERIES_PER_METRIC_MAX,
+  type Change,
+  type ChangeScorer,
+  type Scored,
+} from './change.ts';
+import type { UsableSeries } from './usable-samples.ts';
 
 interface Family {
   /** The changes of its stored series. They apply unless it has a mean. */
@@ -50,7 +57,14 @@ export class HistogramChanges {
     if (partner === undefined) return;
     const [sum, count] = part === 'sum' ? [series, partner] : [partner, series];
     family.hasMean = true;
-    keepBest(family, this.#scoreMean(hostId, labels, sum, count));
+    keepBest(family, scoreMean(this.scorer, hostId, labels, sum, count));
+  }
+
+  /** @param change the result of {@link scoreNativeHistogram}. */
+  addNative(labels: Labels, change: Change | undefined): void {
+    const family = this.#familyNamed(labels[METRIC_NAME] ?? '');
+    family.hasMean = true;
+    keepBest(family, change);
   }
 
   /** A gauge such as `thread_count` is no histogram, and keeps its series. */
@@ -83,17 +97,43 @@ export class HistogramChanges {
     if (this.#unpaired.size > UNPAIRED_MAX) this.#unpaired.delete(oldest);
     return undefined;
   }
+}
 
-  /** A pause of the mean is one of the count, which reports it. */
-  #scoreMean(hostId: string, labels: Labels, sum: Series, count: Series): Change | undefined {
-    const mean = { labels, ...divideIncreases(sum, count) };
-    if (mean.values.length === 0) return undefined;
-    const { change } = this.scorer.score(hostId, mean);
-    if (change?.kind !== 'rose' && change?.kind !== 'fell') return undefined;
-    const { stepMs } = this.scorer.periods;
-    const expr = [sum, count].map((series) => formatChartQuery(series, true, stepMs)).join(' / ');
-    return { ...change, expr };
+/** The change of a native histogram is that of its count or of its mean, whichever is larger. */
+export function scoreNativeHistogram(
+  scorer: ChangeScorer,
+  hostId: string,
+  count: UsableSeries,
+  sums: Float64Array,
+): Scored {
+  const { departure, change } = scorer.score(hostId, count);
+  if (departure === undefined) return {};
+  const mean = departure.isRate
+    ? scoreMean(scorer, hostId, count.labels, { ...count, values: sums }, count)
+    : undefined;
+  if (mean !== undefined && mean.score > (change?.score ?? 0)) {
+    const expr = `histogram_avg(${formatChartQuery(count, true, scorer.periods.stepMs)})`;
+    return { departure, change: { ...mean, expr } };
   }
+  return { departure, ...(change && { change: { ...change, expr: `histogram_count(${change.expr})` } }) };
+}
+
+/** A pause of the mean is one of the count, which reports it. */
+function scoreMean(
+  scorer: ChangeScorer,
+  hostId: string,
+  labels: Labels,
+  sum: Series,
+  count: Series,
+): Change | undefined {
+  const mean = { labels, ...divideIncreases(sum, count) };
+  if (mean.values.length === 0) return undefined;
+  const { change } = scorer.score(hostId, mean);
+  if (change?.kind !== 'rose' && change?.kind !== 'fell') return undefined;
+  const expr = [sum, count]
+    .map((series) => formatChartQuery(series, true, scorer.periods.stepMs))
+    .join(' / ');
+  return { ...change, expr };
 }
 
 function keepBest(family: Family, change: Change | undefined): void {
@@ -108,7 +148,7 @@ function divideIncreases(sum: Series, count: Series): Pick<Series, 'timestamps' 
   let previous: { readonly sum: number; readonly count: number } | undefined;
   for (const [i, timeMs] of count.timestamps.entries()) {
     const total = sums.get(timeMs);
-    if (total === undefined) continue;
+    if (total === undefined || !Number.isFinite(total)) continue;
     const current = { sum: total, count: count.values[i] as number };
     const base = previous && isCounterReset(previous.count, current.count) ? { sum: 0, count: 0 } : previous;
     previous = current;

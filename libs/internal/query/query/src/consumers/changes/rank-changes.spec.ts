@@ -2,7 +2,7 @@ import type { QueryRequest } from '@ringwatch/contracts';
 import { expect, test } from 'vitest';
 import { ask, RETENTION_SECONDS } from '../../query-bench.suite.ts';
 import type { QueryLimits } from '../../runtime/query-limits.ts';
-import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
+import { histogramOf, submitSamples, type HistogramSample, type Sample } from '../../sample-bench.suite.ts';
 import { minutely, TypedBench } from '../typed/typed-bench.suite.ts';
 import { ChangeRanking } from './change-ranking.ts';
 import type { Changes } from './rank-changes.ts';
@@ -15,18 +15,22 @@ const since = (minute: number): number => Math.max(0, minute - START);
 const step = (minute: number): number => Math.sign(since(minute));
 const namesOf = ({ series }: Changes) => series.map(({ labels }) => labels['__name__']);
 
-type Values = (minute: number) => number | 'stale' | undefined;
+type Values = (minute: number) => number | 'stale' | HistogramSample[2] | undefined;
 
 function open() {
   const bench = new TypedBench();
   const origin = bench.hourAgo(2);
   const timeMs = (minute: number): number => (origin + minute * 60) * 1_000;
   const write = (labels: Record<string, string>, values: Values) => {
-    const samples = Array.from({ length: MINUTES }, (_, minute): Sample[] => {
+    const samples = Array.from({ length: MINUTES }, (_, minute): (Sample | HistogramSample)[] => {
       const value = values(minute);
       return value === undefined
         ? []
-        : [[{ instance: 'web:80', job: 'app', ...labels }, timeMs(minute), value]];
+        : [
+            [{ instance: 'web:80', job: 'app', ...labels }, timeMs(minute), value] as
+              | Sample
+              | HistogramSample,
+          ];
     });
     return submitSamples(bench, samples.flat());
   };
@@ -234,4 +238,56 @@ test('a ranking keeps the highest scores of more candidates than it holds', () =
   ranking.add({ labels: { __name__: 'rare' }, score: 1 });
   for (let i = 0; i < 5_000; i++) ranking.add({ labels: { __name__: 'common' }, score: (i * 7) % 5_000 });
   expect(ranking.top().map(({ score }) => score)).toEqual([4_999, 4_998, 1]);
+});
+
+test.each<[string, Record<string, string>, Values, object, RegExp]>([
+  [
+    'the mean of a histogram',
+    {},
+    (m) => histogramOf(60 * (m + since(m)), 60 * m),
+    { isRate: false, before: 1, during: 2 },
+    /^histogram_avg\(rate\(\{/,
+  ],
+  [
+    'the count of a histogram',
+    {},
+    (m) => histogramOf(60 * (m + since(m)), 60 * (m + since(m))),
+    { isRate: true, before: 1, during: 2 },
+    /^histogram_count\(rate\(\{/,
+  ],
+  [
+    'a gauge histogram',
+    {},
+    (m) => ({ ...histogramOf(1, 5 + 5 * step(m)), resetHint: 'gauge' }),
+    { isRate: false, before: 5, during: 10 },
+    /^histogram_count\(avg_over_time\(\{/,
+  ],
+  [
+    'the rate of deltas',
+    { __temporality__: 'delta' },
+    (m) => 60 + 60 * step(m),
+    { isRate: true, before: 1, during: 2 },
+    /^rate\(\{/,
+  ],
+  [
+    'the mean of a delta histogram',
+    { __temporality__: 'delta' },
+    (m) => histogramOf(60 + 60 * step(m), 60),
+    { before: 1, during: 2 },
+    /^histogram_avg\(rate\(\{/,
+  ],
+])('a rise of %s is one change', async (_, labels, values, expected, expr) => {
+  const { write, changes } = open();
+  await write({ __name__: 'x', ...labels }, values);
+  for (const foldsHistograms of [false, true]) {
+    const series = [{ kind: 'rose', ...expected, expr: expect.stringMatching(expr) }];
+    expect(await changes({ foldsHistograms })).toMatchObject({ total: 1, series });
+  }
+});
+
+test('a folded ranking has one series of a native histogram', async () => {
+  const { write, changes } = open();
+  for (const path of ['/a', '/b']) await write({ __name__: 'x', path }, (m) => histogramOf(m + since(m), m));
+  expect(namesOf(await changes())).toEqual(['x', 'x']);
+  expect(namesOf(await changes({ foldsHistograms: true }))).toEqual(['x']);
 });

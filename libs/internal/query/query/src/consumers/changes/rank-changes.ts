@@ -1,17 +1,17 @@
 /** The query "What changed?": ranks series by their departure from the preceding period. */
 import type { QueryRequest } from '@ringwatch/contracts';
-import { METRIC_NAME, type Labels, type Series } from '@ringwatch/promql';
+import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { ownerOfSeries } from '@ringwatch/samples/internal';
 import { SeriesFilter } from '../../model/series-filter.ts';
 import { selectDistinct } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { ChangeRanking } from './change-ranking.ts';
-import { ChangeScorer, SERIES_PER_METRIC_MAX, type Change } from './change.ts';
+import { ChangeScorer, SERIES_PER_METRIC_MAX, type Change, type Scored } from './change.ts';
 import { parseChangesRequest, type ChangesRequest } from './changes-request.ts';
-import { HistogramChanges, isHistogramPart } from './histogram-changes.ts';
+import { HistogramChanges, isHistogramPart, scoreNativeHistogram } from './histogram-changes.ts';
 import { NewSeries } from './new-series.ts';
 import { SelectedTargets } from './selected-targets.ts';
-import { usableSamples } from './step-values.ts';
+import { usableSamples, type UsableSeries } from './usable-samples.ts';
 
 export interface Changes {
   readonly series: readonly Change[];
@@ -54,7 +54,7 @@ async function rankTargets(
   const scorer = new ChangeScorer(request.periods, context.nowMs());
   const targets = new SelectedTargets();
   for await (const { hostId, series } of selectEachOnce(request, context))
-    targets.add(series.labels, scorer.score(hostId, series).change?.score ?? 0);
+    targets.add(series.labels, scoreSeries(scorer, hostId, series).change?.score ?? 0);
   const selectors = targets.selectors();
   const counts = { total: targets.size, compared: selectors.length };
   if (targets.size === 0) return { ...(await rankSeries(request, options, context)), targets: counts };
@@ -77,12 +77,13 @@ async function rankSeries(
   for await (const { hostId, series } of selectEachOnce(request, context)) {
     if (isExcluded?.(series.labels)) continue;
     total++;
-    const { departure, change } = scorer.score(hostId, series);
+    const { departure, change } = scoreSeries(scorer, hostId, series);
     if (departure !== undefined) {
       compared++;
       newSeries.count(hostId, series.labels, departure);
     }
-    if (foldsHistograms && isHistogramPart(series.labels)) histograms.add(hostId, series, change);
+    if (foldsHistograms && series.sums !== undefined) histograms.addNative(series.labels, change);
+    else if (foldsHistograms && isHistogramPart(series.labels)) histograms.add(hostId, series, change);
     else if (change !== undefined) {
       const isHeld = newSeries.hold(change);
       if (!isHeld) ranking.add(change);
@@ -92,11 +93,18 @@ async function rankSeries(
   return { series: ranking.top(), total, compared };
 }
 
+function scoreSeries(scorer: ChangeScorer, hostId: string, series: UsableSeries): Scored {
+  const { sums } = series;
+  return sums === undefined
+    ? scorer.score(hostId, series)
+    : scoreNativeHistogram(scorer, hostId, series, sums);
+}
+
 /** Yields the usable samples of each selected series that has some. */
 async function* selectEachOnce(
   { selectors, periods, hostIds, scope }: ChangesRequest,
   context: QueryContext,
-): AsyncGenerator<{ readonly hostId: string; readonly series: Series }> {
+): AsyncGenerator<{ readonly hostId: string; readonly series: UsableSeries }> {
   const read = { startMs: periods.baselineStartMs, endMs: periods.endMs, hostIds, scope };
   const earlier: SeriesFilter[] = [];
   const isSkipped = (labels: Labels): boolean =>

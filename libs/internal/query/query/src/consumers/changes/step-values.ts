@@ -1,6 +1,6 @@
 /** Reduces a series to one value per step: the mean of a gauge, or the rate of a counter. */
 import { METRIC_NAME, type Series } from '@ringwatch/promql';
-import { firstAbove, isCounterReset } from '@ringwatch/promql/internal';
+import { isCounterReset } from '@ringwatch/promql/internal';
 
 /** The baseline ends where the range starts. Each includes its end, and excludes its start. */
 export interface Periods {
@@ -8,6 +8,11 @@ export interface Periods {
   readonly startMs: number;
   readonly endMs: number;
   readonly stepMs: number;
+}
+
+export interface ComparedSeries extends Series {
+  /** Undefined if only its name and its values can tell. */
+  readonly isCounter?: boolean;
 }
 
 /** Steps without a sample are omitted. */
@@ -22,19 +27,9 @@ const HISTOGRAM_PART = /_(?:count|sum|bucket)$/;
 const RISES_PER_RESET_MIN = 10;
 const UNTYPED_RISES_MIN = 10;
 
-/** Returns the finite samples within the periods, without staleness markers. */
-export function usableSamples({ labels, timestamps, values, stale }: Series, periods: Periods): Series {
-  const from = firstAbove(timestamps, periods.baselineStartMs);
-  const to = firstAbove(timestamps, periods.endMs);
-  const within = { labels, timestamps: timestamps.subarray(from, to), values: values.subarray(from, to) };
-  const isUsable = (_: number, i: number): boolean =>
-    Number.isFinite(values[from + i]) && stale?.[from + i] !== 1;
-  if (within.values.every(isUsable)) return within;
-  return { labels, timestamps: within.timestamps.filter(isUsable), values: within.values.filter(isUsable) };
-}
-
 /** Only `_total` is conclusive: `thread_count` is a gauge, and `node_vmstat_pgfault` is a counter. */
-export function behavesAsCounter({ labels, values }: Series): boolean {
+export function behavesAsCounter({ labels, values, isCounter }: ComparedSeries): boolean {
+  if (isCounter !== undefined) return isCounter;
   const name = labels[METRIC_NAME] ?? '';
   if (name.endsWith('_total')) return true;
   let rises = 0;

@@ -2,6 +2,8 @@
 import { PATTERNS_MAX } from '@ringwatch/access';
 import type { HostPatterns, Range } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
+import { metricName } from '@ringwatch/metrics';
+import { DELTA, labelLookupOf, TEMPORALITY_LABEL } from '@ringwatch/samples/internal';
 import { checkHostId, LIMITS_CEILING, timeUnitFault } from '@ringwatch/metrics';
 import { checkReachable } from '../../port/unreachable.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
@@ -75,6 +77,13 @@ export function choiceOf<T extends string>(
   const shown = JSON.stringify(requested.slice(0, VALUE_CHARS_SHOWN));
   const choices = known.join(', ') + (others && ` or ${others}`);
   throw invalid(reason, `${subject} must be one of ${choices}, not ${shown}`);
+}
+
+/** @throws {Fault} for a delta series, whose values are not the totals that `name` needs. */
+export function checkCumulative(key: string, name: 'rate' | 'increase'): void {
+  if (!key.includes(TEMPORALITY_LABEL) || labelLookupOf(key)(TEMPORALITY_LABEL) !== DELTA) return;
+  const remedy = `use PromQL, such as sum(${name}(${metricName(key)}[5m]))`;
+  throw invalid('aggregation_unknown', `cannot compute the ${name} of the delta series ${key}; ${remedy}`);
 }
 
 /** The page size for a requested limit, where 0 requests the maximum. */

@@ -6,6 +6,7 @@ import { increaseBetween } from '@ringwatch/metrics';
 import { ONLY_SAMPLES, selectMetrics } from '../../select/select-metrics.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { quantileOf } from './quantiles.ts';
+import { checkCumulative } from './query-checks.ts';
 import { SeriesTable } from './series-table.ts';
 import type { StepQuery } from './step-engine.ts';
 
@@ -48,6 +49,7 @@ export async function reduceSamples(
   };
   const addSeries = (hostId: string, key: string): SeriesState => {
     context.countSeries(1);
+    if (reduction === 'rate' && query.group.origin === 'imported') checkCumulative(key, reduction);
     const reducer = reduction === 'rate' ? new Rate() : new Quantile(reduction.quantile);
     return all.add({ hostId, key, reducer, step: -1 });
   };

@@ -18,6 +18,7 @@ import { hasAbsent } from '../../sources/batch.ts';
 import { SamplesNeeded } from '../../sources/claim-lost.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { Intervals } from '../../sources/source.ts';
+import { checkCumulative } from './query-checks.ts';
 import { SeriesTable } from './series-table.ts';
 
 export const BASELINE_DAYS = 15;
@@ -73,6 +74,8 @@ export async function reduceSteps(context: QueryContext, query: StepQuery): Prom
     const known = all.get(hostId, key);
     if (known !== undefined) return known;
     context.countSeries(1);
+    if (query.group.origin === 'imported' && query.aggregationOf(key) === 'increase')
+      checkCumulative(key, 'increase');
     return all.add(new SeriesSteps(hostId, key, query));
   };
   const acceptsRollups = (key: string): boolean =>

@@ -52,6 +52,6 @@ async function withDeclaredType(request: TopHostsRequest, context: QueryContext)
   const name = 'name' in query.source ? query.source.name : undefined;
   if (request.function !== '' || name === undefined) return query;
   const type = (await readMetadata(context, name)).get(name)?.[0]?.type;
-  if (type !== 'counter' && type !== 'gauge') return query;
-  return topQueryOf({ ...request, function: type === 'counter' ? 'rate' : 'avg' });
+  if (type !== 'counter' && type !== 'gauge' && type !== 'histogram') return query;
+  return topQueryOf({ ...request, function: type === 'gauge' ? 'avg' : 'rate' });
 }
