@@ -7,6 +7,7 @@ export {
   type ChunkedSeries,
 } from './chunked-response.ts';
 export { encodeFieldHeader, encodeLabelFields } from './fields.ts';
+export { encodeHistogramField } from './histogram-field.ts';
 export {
   decodeReadRequest,
   encodeReadRequest,

@@ -28,7 +28,10 @@ export interface ReadQuery {
 
 export interface ReadRequest {
   readonly queries: readonly ReadQuery[];
+  /** The client's preference. */
   readonly responseType: ResponseType;
+  /** True if the client prefers chunks, and also accepts samples. */
+  readonly hasSampledFallback?: boolean;
 }
 
 interface Hints {
@@ -37,7 +40,11 @@ interface Hints {
   endMs: number;
 }
 
-export function encodeReadRequest({ queries, responseType }: ReadRequest): Buffer<ArrayBuffer> {
+export function encodeReadRequest({
+  queries,
+  responseType,
+  hasSampledFallback = false,
+}: ReadRequest): Buffer<ArrayBuffer> {
   const writer = new BinaryWriter();
   for (const { matchers, startMs, endMs } of queries) {
     writer.tag(1, WireType.LengthDelimited).fork();
@@ -53,6 +60,7 @@ export function encodeReadRequest({ queries, responseType }: ReadRequest): Buffe
     writer.join();
   }
   writer.tag(2, WireType.Varint).uint32(RESPONSE_TYPES.indexOf(responseType));
+  if (hasSampledFallback) writer.tag(2, WireType.Varint).uint32(RESPONSE_TYPES.indexOf('samples'));
   return Buffer.concat([...compressPieces([writer.finish()])]);
 }
 
@@ -70,7 +78,10 @@ export function decodeReadRequest(body: Uint8Array): ReadRequest {
     if (queries.length > QUERIES_MAX) throw invalid(`it has more than ${QUERIES_MAX} queries; split it`);
   }
   if (reader.problem !== undefined) throw invalid(`${reader.problem}; send a prometheus.ReadRequest`);
-  return { queries, responseType: chooseResponseType(accepted) };
+  const responseType = chooseResponseType(accepted);
+  const hasSampledFallback =
+    responseType === 'chunks' && accepted.includes(RESPONSE_TYPES.indexOf('samples'));
+  return { queries, responseType, ...(hasSampledFallback && { hasSampledFallback }) };
 }
 
 function chooseResponseType(accepted: readonly number[]): ResponseType {

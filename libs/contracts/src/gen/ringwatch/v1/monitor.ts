@@ -307,7 +307,14 @@ export interface QueryRequest {
    * True if the caller can query another broker instead. A broker that is slow, or still loads its head, then
    * fails with UNAVAILABLE and the reason "declined".
    */
-  readonly mayDecline?: boolean | undefined;
+  readonly mayDecline?:
+    | boolean
+    | undefined;
+  /**
+   * For "remote_read": the caller reads `is_sampled_fallback`. A selection with native histograms then gets
+   * a sampled response, if Prometheus' request accepts one. Chunks omit histograms.
+   */
+  readonly allowsSampledFallback?: boolean | undefined;
 }
 
 /**
@@ -334,7 +341,11 @@ export interface QueryEnd {
    * A JSON object for diagnosis: where the time went, and which tiers and caches answered. Its fields may
    * change between releases.
    */
-  readonly explanation?: string | undefined;
+  readonly explanation?:
+    | string
+    | undefined;
+  /** For "remote_read": true if the response is sampled because of `allows_sampled_fallback`. */
+  readonly isSampledFallback?: boolean | undefined;
 }
 
 /** States whether a query response is complete, and which data is missing if it is not. */
@@ -2670,6 +2681,7 @@ function createBaseQueryRequest(): QueryRequest {
     ranksTargets: undefined,
     foldsHistograms: undefined,
     mayDecline: undefined,
+    allowsSampledFallback: undefined,
   };
 }
 
@@ -2734,6 +2746,9 @@ export const QueryRequest: MessageFns<QueryRequest> = {
     }
     if (message.mayDecline !== undefined) {
       writer.uint32(184).bool(message.mayDecline);
+    }
+    if (message.allowsSampledFallback !== undefined) {
+      writer.uint32(192).bool(message.allowsSampledFallback);
     }
     return writer;
   },
@@ -2911,6 +2926,14 @@ export const QueryRequest: MessageFns<QueryRequest> = {
             message.mayDecline = reader.bool();
             continue;
           }
+          case 24: {
+            if (tag !== 192) {
+              break;
+            }
+
+            message.allowsSampledFallback = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2982,7 +3005,7 @@ export const QueryEvent: MessageFns<QueryEvent> = {
 };
 
 function createBaseQueryEnd(): QueryEnd {
-  return { warnings: [], infos: [], completeness: undefined, explanation: undefined };
+  return { warnings: [], infos: [], completeness: undefined, explanation: undefined, isSampledFallback: undefined };
 }
 
 export const QueryEnd: MessageFns<QueryEnd> = {
@@ -2998,6 +3021,9 @@ export const QueryEnd: MessageFns<QueryEnd> = {
     }
     if (message.explanation !== undefined) {
       writer.uint32(122).string(message.explanation);
+    }
+    if (message.isSampledFallback !== undefined) {
+      writer.uint32(32).bool(message.isSampledFallback);
     }
     return writer;
   },
@@ -3045,6 +3071,14 @@ export const QueryEnd: MessageFns<QueryEnd> = {
             }
 
             message.explanation = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isSampledFallback = reader.bool();
             continue;
           }
         }

@@ -26,3 +26,23 @@ describe.each(['read', 'federate'])('%s', (route) => {
     expect((await respond(['lost'], '?partial_response=true')).headers['ringwatch-gaps']).toBe('lost');
   });
 });
+
+test('a read of chunks that falls back to samples has the headers of samples', async () => {
+  const api = new ExportApi({
+    run: async ({ allowsSampledFallback: isSampledFallback }) => ({
+      pieces: [],
+      json: () => null,
+      warnings: [],
+      infos: [],
+      completeness: undefined,
+      isSampledFallback,
+    }),
+  });
+  const { signal } = new AbortController();
+  const given = { parameters: new Parameters(''), scope: HostScope.ALL, client: '', signal };
+  const request = encodeReadRequest({ queries: [], responseType: 'chunks', hasSampledFallback: true });
+  expect((await api.read(request, given)).headers).toEqual({
+    'content-type': 'application/x-protobuf',
+    'content-encoding': 'snappy',
+  });
+});

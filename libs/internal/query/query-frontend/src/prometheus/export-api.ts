@@ -29,7 +29,12 @@ export class ExportApi {
   async read(readRequest: Buffer, given: UncachedRequest): Promise<ExportResponse> {
     const { queries, responseType } = decodeReadRequest(readRequest);
     const [first] = queries;
-    const request = { kind: 'remote_read', readRequest, ...(first && describeForLog(first)) };
+    const request = {
+      kind: 'remote_read',
+      readRequest,
+      allowsSampledFallback: true,
+      ...(first && describeForLog(first)),
+    };
     return this.#run(request, given, READ_HEADERS[responseType]);
   }
 
@@ -44,10 +49,11 @@ export class ExportApi {
   async #run(
     request: Partial<QueryRequest>,
     given: UncachedRequest,
-    headers: Headers,
+    preferred: Headers,
   ): Promise<ExportResponse> {
     const acceptsPartial = given.parameters.flag('partial_response');
-    const { pieces: body, completeness } = await this.api.run(request, given);
+    const { pieces: body, completeness, isSampledFallback } = await this.api.run(request, given);
+    const headers = isSampledFallback ? READ_HEADERS.samples : preferred;
     const gaps = completeness?.missing ?? [];
     if (gaps.length === 0) return { headers, body };
     const failure = gaps.find((gap) => !isRetentionGap(gap));

@@ -6,7 +6,7 @@ import { decodeSampledResponse, decodeXorChunk, encodeReadRequest, readSeries } 
 import { beforeEach, describe, expect, test } from 'vitest';
 import { QueryBench, reportOf } from '../../query-bench.suite.ts';
 import { DEFAULT_QUERY_LIMITS, type QueryLimits } from '../../runtime/query-limits.ts';
-import { submitSamples } from '../../sample-bench.suite.ts';
+import { histogramOf, submitSamples } from '../../sample-bench.suite.ts';
 import { runPrometheusQuery } from './prometheus-query.ts';
 
 const WEB = { onlyHosts: { patterns: ['web-*'] } };
@@ -98,5 +98,48 @@ describe('federation', () => {
 
   test.each(LIMITS)('obeys %j', async (limits, flag) => {
     await expect(run(request, limits)).rejects.toThrow(flag);
+  });
+});
+
+describe('a series with a float and then a histogram', () => {
+  beforeEach(() =>
+    submitSamples(bench, [
+      [{ __name__: 'mixed', instance: 'db-2' }, timeMs, 5],
+      [{ __name__: 'mixed', instance: 'db-2' }, timeMs + 1, histogramOf(1, 7)],
+      [{ __name__: 'native', instance: 'db-2' }, timeMs, histogramOf(1, 7)],
+    ]),
+  );
+
+  function read(selector: string, hasSampledFallback: boolean, allowsSampledFallback: boolean) {
+    const queries = [{ matchers: parseMatchers(selector), startMs: 0, endMs: timeMs + 1 }];
+    const readRequest = encodeReadRequest({ queries, responseType: 'chunks', hasSampledFallback });
+    const request = { ...QueryRequest.decode(Buffer.alloc(0)), kind: 'remote_read', readRequest };
+    return runPrometheusQuery({ ...request, allowsSampledFallback }, bench.context());
+  }
+
+  test('turns a read of chunks into a sampled one, in which no count is a float', async () => {
+    const { data, end } = await read('{instance="db-2"}', true, true);
+    expect(end.isSampledFallback).toBe(true);
+    expect(decodeSampledResponse(Buffer.concat(data), Infinity).flat()).toMatchObject([
+      { values: Float64Array.of(5), hasHistograms: true },
+      { values: Float64Array.of(), hasHistograms: true },
+    ]);
+    expect((await read('load', true, true)).end.isSampledFallback).toBeUndefined();
+  });
+
+  test.each([
+    ['client', false, true],
+    ['gateway', true, false],
+  ])('has only the float for a %s that needs chunks', async (_, hasFallback, allowsFallback) => {
+    const { data, end } = await read('{instance="db-2"}', hasFallback, allowsFallback);
+    const values: number[][] = [];
+    for await (const { chunks } of readSeries(Readable.from([Buffer.concat(data)])))
+      values.push(chunks.flatMap((chunk) => [...decodeXorChunk('', chunk.data).values]));
+    expect(values).toEqual([[5]]);
+    expect(end.isSampledFallback).toBeUndefined();
+  });
+
+  test('is not federated', async () => {
+    expect(String(await run({ kind: 'federate', selectors: ['{instance="db-2"}'] }))).toBe('');
   });
 });

@@ -1,4 +1,4 @@
-/** The query `federate`, whose result has the current samples in Prometheus' text format. */
+/** The query `federate`, whose result has the current float samples in Prometheus' text format. */
 import type { QueryRequest } from '@ringwatch/contracts';
 import { compareText, formatSampleValue, METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { parseMatchers } from '@ringwatch/promql/internal';

@@ -15,10 +15,11 @@ export interface LatestSample {
   readonly labels: Labels;
   readonly timeMs: number;
   readonly value: number;
-  readonly isStale: boolean;
+  /** False for a staleness marker and for a native histogram. */
+  readonly isFloat: boolean;
 }
 
-/** Returns the last samples within the lookback before `endMs`, in label order, without stale series. */
+/** Returns the last samples within the lookback before `endMs`, in label order, if they are floats. */
 export async function selectLatest(
   context: QueryContext,
   { selectors, ...query }: Omit<ListingQuery, 'startMs'>,
@@ -36,20 +37,23 @@ export async function selectLatest(
       startMs,
       firstInstantMs: endMs,
     })) {
-      for (const { labels, timestamps, values, stale } of batches.flatMap((batch) => batch.series)) {
+      for (const { labels, timestamps, values, stale, histograms } of batches.flatMap(
+        (batch) => batch.series,
+      )) {
         await context.checkpoint(SERIES_WORK);
         const row = firstAbove(timestamps, endMs) - 1;
         const timeMs = timestamps[row] ?? -Infinity;
         const key = formatLabels(labels);
         const known = latest.get(key);
         if (timeMs < (known?.timeMs ?? startMs)) continue;
-        latest.set(key, { labels, timeMs, value: values[row] as number, isStale: stale?.[row] === 1 });
+        const isFloat = stale?.[row] !== 1 && histograms?.[row] === undefined;
+        latest.set(key, { labels, timeMs, value: values[row] as number, isFloat });
         if (known === undefined) bytes += SERIES_BYTES + 2 * key.length;
         context.checkMemory(bytes);
         if (latest.size > context.limits.seriesMax) throw limitFault(context.limits, 'seriesMax');
       }
     }
   }
-  const current = [...latest.values()].filter(({ isStale }) => !isStale);
+  const current = [...latest.values()].filter(({ isFloat }) => isFloat);
   return sortByLabels(current, ({ labels }) => labels);
 }

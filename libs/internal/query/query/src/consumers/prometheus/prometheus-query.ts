@@ -38,6 +38,7 @@ interface Run {
   readonly out: JsonWriter;
   readonly warnings: string[];
   readonly infos: string[];
+  isSampledFallback?: boolean;
 }
 
 /** @throws {Fault} as the rpc `MonitorService.Query` describes. */
@@ -58,13 +59,18 @@ export async function runPrometheusQuery(
   const { gaps, stalenessMs } = context;
   const completeness = { partial: gaps.length > 0, missing: gaps, stalenessMs };
   const warnings = [...describeGaps(gaps), ...run.warnings];
-  return { data, end: { warnings, infos: run.infos, completeness } };
+  const { infos, isSampledFallback } = run;
+  return { data, end: { warnings, infos, completeness, ...(isSampledFallback && { isSampledFallback }) } };
 }
 
 async function runKind(run: Run): Promise<Uint8Array[]> {
   const { request, context, out } = run;
   const { kind, expression } = request;
-  if (kind === 'remote_read') return runRemoteRead(request, context);
+  if (kind === 'remote_read') {
+    const { data, isSampledFallback } = await runRemoteRead(request, context);
+    run.isSampledFallback = isSampledFallback;
+    return data;
+  }
   if (kind === 'federate') return runFederation(request, context);
   if (kind === 'query' || kind === 'query_range') await runExpression(run);
   else if (kind === 'format_query') out.write(JSON.stringify(format(parse(expression))));

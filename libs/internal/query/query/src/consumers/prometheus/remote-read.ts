@@ -3,9 +3,12 @@
  *
  * Clients merge responses by label order, whereas `select` yields hosts. The series are therefore held in
  * their encoded form until they are sorted. All queries of a request share the limits of one query.
+ *
+ * Only a sampled response has native histograms. A response of chunks starts again as a sampled one when it
+ * meets a histogram, or omits the histogram if the client accepts only chunks.
  */
 import type { QueryRequest } from '@ringwatch/contracts';
-import { formatLabels, METRIC_NAME, sortByLabels, type Labels } from '@ringwatch/promql';
+import { formatLabels, METRIC_NAME, sortByLabels, type Labels, type Series } from '@ringwatch/promql';
 import { acceptsAbsent } from '@ringwatch/promql/internal';
 import {
   compressPieces,
@@ -16,6 +19,7 @@ import {
   encodeChunkFields,
   encodeFieldHeader,
   encodeFrame,
+  encodeHistogramField,
   encodeLabelFields,
   encodeSampleFields,
   splitSamples,
@@ -25,7 +29,8 @@ import {
 } from '@ringwatch/remote-read';
 import { mergeSeries, type SampleSeries } from '@ringwatch/samples';
 import { mayBeReportJob, samplesWithin } from '@ringwatch/samples/internal';
-import type { Steps } from '@ringwatch/series-index';
+import type { Steps, TimeSpan } from '@ringwatch/series-index';
+import { floatsOf } from '../../model/float-samples.ts';
 import { UP } from '../../model/up.ts';
 import { selectDistinct } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
@@ -37,6 +42,8 @@ import { PieceBuffer } from './piece-buffer.ts';
 const SERIES_BYTES = 400;
 const SERIES_WORK = 500;
 const SAMPLE_WORK = 10;
+/** The estimated size of the objects of a held histogram. */
+const HISTOGRAM_BYTES = 200;
 const MATCHER_WORK = 2_000;
 /** A whole number of chunks. */
 const SAMPLES_PER_STEP = 4_800;
@@ -44,18 +51,46 @@ const NO_SAMPLES: SampleSeries = { key: '', timestamps: new Float64Array(), valu
 
 interface EncodedSeries {
   readonly labels: Labels;
+  /** The labels and the floats. */
   readonly message: Buffer;
+  /** The field of each histogram, by its time. */
+  readonly histograms?: Map<number, Uint8Array> | undefined;
 }
 
+export interface RemoteReadResult {
+  readonly data: Uint8Array[];
+  readonly isSampledFallback: boolean;
+}
+
+/** Ends the attempt at a response of chunks. */
+class HistogramsFound extends Error {}
+
 /** @throws {Fault} if the request is invalid, or passes a limit. */
-export async function runRemoteRead(request: QueryRequest, context: QueryContext): Promise<Uint8Array[]> {
-  const { queries, responseType } = decodeReadRequest(request.readRequest ?? new Uint8Array());
-  const response = new ReadResponse(context, responseType);
-  for (const [index, query] of queries.entries()) {
-    await addSelected(response, query, request.onlyHosts?.patterns, context);
-    await context.run(response.endQuery(index));
+export async function runRemoteRead(request: QueryRequest, context: QueryContext): Promise<RemoteReadResult> {
+  const {
+    queries,
+    responseType,
+    hasSampledFallback = false,
+  } = decodeReadRequest(request.readRequest ?? new Uint8Array());
+  const respond = async (response: ReadResponse): Promise<Uint8Array[]> => {
+    for (const [index, query] of queries.entries()) {
+      await addSelected(response, query, request.onlyHosts?.patterns, context);
+      await context.run(response.endQuery(index));
+    }
+    return response.finish();
+  };
+  const hasFallback = hasSampledFallback && (request.allowsSampledFallback ?? false);
+  try {
+    return {
+      data: await respond(new ReadResponse(context, responseType, hasFallback)),
+      isSampledFallback: false,
+    };
+  } catch (error) {
+    if (!(error instanceof HistogramsFound)) throw error;
+    context.resetSeries();
+    context.resetSamples();
+    return { data: await respond(new ReadResponse(context, 'samples', false)), isSampledFallback: true };
   }
-  return response.finish();
 }
 
 async function addSelected(
@@ -88,8 +123,10 @@ async function addSelected(
       // The computed `up` continues with 0 after the last report, which must not be copied as history.
       const isComputed = labels[METRIC_NAME] === UP && mayBeReportJob(labels['job']);
       const lastMs = isComputed ? Math.min(endMs, context.nowMs()) : endMs;
-      const samples = samplesWithin(series, { startMs, endMs: lastMs + 1 });
+      const span = { startMs, endMs: lastMs + 1 };
+      const samples = samplesWithin(floatsOf(series), span);
       if (samples !== undefined) await context.run(response.add(labels, samples));
+      if (series.histograms !== undefined) await context.run(response.addHistograms(series, span));
     }
   }
 }
@@ -103,6 +140,7 @@ class ReadResponse {
   constructor(
     private readonly context: QueryContext,
     private readonly type: ResponseType,
+    private readonly hasFallback: boolean,
   ) {}
 
   *add(labels: Labels, added: SampleSeries): Steps<void> {
@@ -119,24 +157,45 @@ class ReadResponse {
       parts.push(fields);
       yield some.values.length * SAMPLE_WORK;
     }
-    this.#held.set(key, { labels, message: Buffer.concat(parts) });
+    this.#held.set(key, { labels, message: Buffer.concat(parts), histograms: known?.histograms });
     yield SERIES_WORK;
+  }
+
+  /** @param span its end is exclusive. @throws {HistogramsFound} if the response must be a sampled one. */
+  *addHistograms({ labels, timestamps, histograms = [] }: Series, span: TimeSpan): Steps<void> {
+    const key = formatLabels(labels);
+    const fields = this.#held.get(key)?.histograms ?? new Map<number, Uint8Array>();
+    for (const [row, histogram] of histograms.entries()) {
+      const timeMs = timestamps[row] as number;
+      if (histogram === undefined || timeMs < span.startMs || timeMs >= span.endMs) continue;
+      if (this.hasFallback) throw new HistogramsFound();
+      if (this.type === 'chunks') return;
+      const field = fields.get(timeMs) ?? encodeHistogramField(timeMs, histogram);
+      fields.set(timeMs, field);
+      this.#reserve(HISTOGRAM_BYTES + field.length);
+      yield SERIES_WORK + field.length;
+    }
+    if (fields.size === 0) return;
+    if (!this.#held.has(key)) yield* this.add(labels, NO_SAMPLES);
+    this.#held.set(key, { ...(this.#held.get(key) as EncodedSeries), histograms: fields });
   }
 
   /** Moves the held series to the response. Each series is released as soon as it is written. */
   *endQuery(index: number): Steps<void> {
-    const pending = sortByLabels([...this.#held.values()], ({ labels }) => labels).reverse();
+    const pending = sortByLabels([...this.#held.values()], ({ labels }) => labels)
+      .reverse()
+      .map(toMessage);
     this.#held.clear();
     if (this.type === 'samples') {
       let bytes = 0;
-      for (const { message } of pending) {
+      for (const message of pending) {
         bytes += encodeFieldHeader(1, message.length).length + message.length;
         yield SAMPLE_WORK;
       }
       this.#out.writeBytes(encodeFieldHeader(1, bytes));
     }
     while (pending.length > 0) {
-      const { message } = pending.pop() as EncodedSeries;
+      const message = pending.pop() as Buffer;
       const parts =
         this.type === 'chunks'
           ? encodeFrame(message, index)
@@ -170,4 +229,10 @@ class ReadResponse {
     if (this.type === 'samples') return [{ key, ...decodeSampledSeries(message) }];
     return decodeChunkedSeries(message).chunks.map(({ data }) => decodeXorChunk(key, data));
   }
+}
+
+function toMessage({ message, histograms }: EncodedSeries): Buffer {
+  if (histograms === undefined) return message;
+  const fields = [...histograms].sort(([a], [b]) => a - b).map(([, field]) => field);
+  return Buffer.concat([message, ...fields]);
 }
