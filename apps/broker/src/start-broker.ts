@@ -188,6 +188,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     channels,
     guardedClock: clockGuard.clock,
     reader,
+    settings,
     receivers,
   });
   const running = await bootstrap({

@@ -29,6 +29,7 @@ import type { Receivers } from '@ringwatch/receivers';
 import type { ServiceProcess } from '@ringwatch/service';
 import { externalOf, publishNotifier } from '@ringwatch/service/internal';
 import type { ReadPath } from '../query/read-path.ts';
+import type { SettingsHolder } from '../settings.ts';
 import type { AlertingParts } from './alerting.module.ts';
 import type { EvaluationConfig } from './evaluation-config.ts';
 import { publishEvaluation } from './evaluation-metrics.ts';
@@ -43,6 +44,7 @@ export interface EvaluationParts {
   readonly progress: ProgressMonitor;
   readonly guardedClock: Clock;
   readonly reader: ConfigReader;
+  readonly settings: SettingsHolder;
   readonly readPath: ReadPath;
   readonly receivers: Receivers;
 }
@@ -81,6 +83,7 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
     source,
     ...queries,
     ...writes,
+    histogramLimits: () => parts.settings.histogramLimitsAt(control.state.clusterVersion),
     findBlockedHosts: () => parts.availability.findBlockedHosts(),
     externalUrl: external.externalUrl,
     notifier,

@@ -8,6 +8,7 @@
  * 3. Unlike in Prometheus, a rule that exceeds its limit keeps its alerts: a failure resolves nothing.
  * 4. An alert's times from the future become the time of the evaluation, so that its timers run again.
  */
+import type { Histogram } from '@ringwatch/promql/internal/histograms';
 import { alertIdOf, type StoredAlert } from '@ringwatch/cluster/internal';
 import { Fault } from '@ringwatch/kernel';
 import { isFromFuture } from '@ringwatch/kernel/internal/future';
@@ -31,6 +32,8 @@ export type Alerts = ReadonlyMap<string, Alert>;
 export interface RuleSample {
   readonly labels: AlertLabels;
   readonly value: number;
+  /** @internal Set if the result is a native histogram. `value` is then its count. */
+  readonly histogram?: Histogram | undefined;
   /** Whether the value comes from the reports of the host in `instance`. Undefined if that is unknown. */
   readonly isReported?: boolean | undefined;
   /** The host whose share the sample uses, in a rule with the isolation `hosts`. */

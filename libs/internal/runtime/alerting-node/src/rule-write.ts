@@ -22,14 +22,15 @@ const RETRY_PAUSE_MS = 250;
 
 /** A repeated write is idempotent, because its samples have the same timestamps. */
 export function ruleWriteOf(ingest: () => Pick<FairIngest, 'storeSamples'>, clock: Clock): WriteSamples {
-  return async (batch, ruleKey) => {
+  return async (batch, ruleKey, histograms) => {
     // The name gives each rule its own share of the series limits.
     const reporter = { ...RULES, name: ruleKey };
-    const request = { batch, metadata: [], invalid: undefined, unsupported: {} };
+    const request = { batch, histograms, metadata: [], invalid: undefined, unsupported: {} };
     const deadlineMs = clock.monotonicMs() + RETRY_MS_MAX;
     for (;;) {
       try {
-        return (await ingest().storeSamples(request, reporter, ORIGIN)).firstFault;
+        const result = await ingest().storeSamples(request, reporter, ORIGIN);
+        return result.firstFault ?? result.histograms?.firstFault;
       } catch (error) {
         if (!LEADER_CHANGE_REASONS.has(toFault(error).reason) || clock.monotonicMs() >= deadlineMs)
           throw error;

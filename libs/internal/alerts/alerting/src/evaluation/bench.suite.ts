@@ -1,6 +1,7 @@
 import { silentLogger, sleep, type Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import type { SampleBatch } from '@ringwatch/samples';
+import type { RequestHistograms } from '@ringwatch/samples/internal';
 import { onTestFinished } from 'vitest';
 import { stateOf, type RuleSample } from '../rule-state.ts';
 import type { AlertNotice, Rule } from '../rule.ts';
@@ -71,10 +72,14 @@ export class Bench {
       const { gaps, truncatedHosts } = this;
       return { samples, expansions, gaps, ...(truncatedHosts && { truncatedHosts }) };
     };
-    const write = async (batch: SampleBatch): Promise<Fault | undefined> => {
+    const write = async (
+      batch: SampleBatch,
+      _rule: string,
+      histograms?: RequestHistograms,
+    ): Promise<Fault | undefined> => {
       await this.beforeWrite();
-      this.written.push(...samplesIn(batch));
-      return undefined;
+      this.written.push(...samplesIn(batch), ...(histograms ? samplesIn(histograms.batch) : []));
+      return histograms?.invalid?.first;
     };
     const notifier = { send: (alerts: readonly AlertNotice[]) => this.sent.push(...alerts), clear: () => 0 };
     const limits = { ...ALERT_LIMITS, ...this.limits };
@@ -83,6 +88,7 @@ export class Bench {
       source: this,
       query,
       write,
+      histogramLimits: () => ({ schemaMax: 0, bucketsMax: 4 }),
       notifier,
       clock,
       logger: silentLogger,

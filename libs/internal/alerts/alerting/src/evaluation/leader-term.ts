@@ -1,5 +1,6 @@
 /** Evaluates the rules and sends their alerts while this broker leads the control group in one Raft term. */
 import { Fault, toFault } from '@ringwatch/kernel';
+import type { HistogramLimits } from '@ringwatch/samples/internal';
 import type { Notifier } from '../delivery/notifier.ts';
 import { HOST_OFFLINE } from '../built-in/hosts.ts';
 import { HEARTBEAT, isHeartbeat } from '../heartbeat.ts';
@@ -31,6 +32,8 @@ export interface EvaluatorOptions extends DispatchOptions {
   /** Called when this broker begins to evaluate, some seconds before its first query. */
   readonly prepareQueries?: () => void;
   readonly write: WriteSamples;
+  /** @internal Returns the limits of recorded histograms. Default: those of the default settings. */
+  readonly histogramLimits?: () => HistogramLimits | undefined;
   /** If false, `ALERTS` is not written. Default: true. */
   readonly hasAlertSeries?: boolean;
   readonly notifier: Pick<Notifier, 'send' | 'clear'>;

@@ -2,6 +2,7 @@
 import type { AlertsChange, Loss, RuleAlerts } from '@ringwatch/cluster/internal';
 import type { Fault } from '@ringwatch/kernel';
 import type { SampleBatch } from '@ringwatch/samples';
+import type { RequestHistograms } from '@ringwatch/samples/internal';
 import type { RuleSample } from '../rule-state.ts';
 import type { AlertLabels, Rule } from '../rule.ts';
 import type { Expansion, RuleTemplates } from './expansion.ts';
@@ -78,4 +79,8 @@ export interface RulePeers {
  * Stores samples that rules derive. Resolves once queries return them, with the fault of the first sample
  * that was refused permanently. Rejects if a retry may succeed.
  */
-export type WriteSamples = (batch: SampleBatch, ruleKey: string) => Promise<Fault | undefined>;
+export type WriteSamples = (
+  batch: SampleBatch,
+  ruleKey: string,
+  histograms?: RequestHistograms,
+) => Promise<Fault | undefined>;

@@ -1,4 +1,5 @@
 import { Fault, sleep } from '@ringwatch/kernel';
+import { CUSTOM_SCHEMA, NO_BUCKETS, type Histogram } from '@ringwatch/promql/internal/histograms';
 import { expect, test } from 'vitest';
 import { documentOf, ruleOf } from '../rule-document.ts';
 import type { Rule } from '../rule.ts';
@@ -187,4 +188,60 @@ test.each<[Record<string, string>, boolean]>([
     bytesMax: Infinity,
   });
   expect(data.includes('firing')).toBe(isSeen);
+});
+
+const HISTOGRAM: Histogram = {
+  schema: 1,
+  count: 3,
+  sum: 4.5,
+  zeroThreshold: 0,
+  zeroCount: 0,
+  positive: { indexes: [1, 2], counts: [1, 2] },
+  negative: NO_BUCKETS,
+  resetHint: 'gauge',
+};
+
+test('a histogram is reduced to the limits, counts as one series, and ends with one marker', async () => {
+  const bench = new Bench([recording('r', { limit: 1 })]);
+  bench.samplesOf = () => [{ labels: {}, value: 3, histogram: HISTOGRAM }];
+  expect(await writtenIn(bench)).toEqual([
+    'r{"~part"="0p1"} 3',
+    'r{"~part"="sum"} 4.5',
+    'r{"~part"="layout"} 704',
+    'r 3',
+  ]);
+  bench.samplesOf = () => [];
+  expect(await writtenIn(bench)).toEqual(['r stale']);
+});
+
+test('a result of several batches has each float and each histogram once', async () => {
+  const bench = new Bench([recording('r', { limit: 500 })]);
+  bench.samplesOf = () =>
+    Array.from({ length: 500 }, (_, i) => ({
+      labels: { i: String(i) },
+      value: 3,
+      histogram: i % 2 === 0 ? HISTOGRAM : undefined,
+    }));
+  await bench.after();
+  expect(bench.written.filter(({ timeMs }) => timeMs === bench.queries[0]?.timeMs)).toHaveLength(
+    250 * 4 + 250,
+  );
+});
+
+test('a histogram that cannot be reduced fails the rule, whose other series are stored', async () => {
+  const bench = new Bench([recording('r')]);
+  const histogram = { ...HISTOGRAM, schema: CUSTOM_SCHEMA, customBounds: [1, 2, 3, 4] };
+  bench.samplesOf = () => [
+    { labels: { a: '1' }, value: 3, histogram },
+    { labels: { a: '2' }, value: 7 },
+  ];
+  expect(await writtenIn(bench)).toEqual(['r{a="2"} 7']);
+  expect(bench.reasons).toEqual(['histogram_too_large']);
+});
+
+test('a rule cannot record a series that would pass for a part', async () => {
+  const bench = new Bench([recording('r')]);
+  bench.samplesOf = () => [{ labels: { '~part': 'sum' }, value: 1 }];
+  expect(await writtenIn(bench)).toEqual([]);
+  expect(bench.reasons).toEqual(['invalid_recording_rule']);
 });

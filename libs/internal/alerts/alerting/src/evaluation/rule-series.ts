@@ -1,6 +1,7 @@
 /** Decides which series the rules write during one leadership term: recorded series, and `ALERTS`. */
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import { listSelectors } from '@ringwatch/promql/internal';
+import type { HistogramLimits } from '@ringwatch/samples/internal';
 import { alertSeries, recordedSeries } from '../derived-series.ts';
 import type { Rule } from '../rule.ts';
 import type { AlertStore } from './alert-store.ts';
@@ -17,6 +18,7 @@ const WARN_AT_FAILURES = 4;
 export interface RuleSeriesOptions {
   readonly log: Pick<AlertLog, 'isDurable'>;
   readonly write: WriteSamples;
+  readonly histogramLimits?: () => HistogramLimits | undefined;
   readonly hasAlertSeries?: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -34,8 +36,8 @@ export class RuleSeries {
     private readonly options: RuleSeriesOptions,
     private readonly counts: { alertWritesFailed: number },
   ) {
-    const { write, clock } = options;
-    this.#writer = new SeriesWriter(write, clock);
+    const { write, clock, histogramLimits } = options;
+    this.#writer = new SeriesWriter(write, clock, histogramLimits);
     for (const key of store.keys) this.#writer.adopt(key, this.#alertSeriesOf(key), clock.nowMs());
   }
 

@@ -8,12 +8,20 @@
  */
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { SampleBatch } from '@ringwatch/samples';
+import {
+  DEFAULT_HISTOGRAM_LIMITS,
+  HistogramWriter,
+  type HistogramLimits,
+  type RequestHistograms,
+} from '@ringwatch/samples/internal';
 import type { DerivedSeries } from '../derived-series.ts';
 import type { WriteSamples } from './ports.ts';
 
 /** How long a caller waits for a write. The write itself may still succeed. */
 export const WRITE_TIMEOUT_MS = 10_000;
-const BATCH_SAMPLES_MAX = 2_000;
+/** A batch has 2,000 floats or 100 histograms. */
+const BATCH_WEIGHT_MAX = 2_000;
+const HISTOGRAM_WEIGHT = 20;
 /** PromQL's lookback, after which a series ends without a marker. It bounds the markers that are retried. */
 const LOOKBACK_MS = 5 * 60_000;
 
@@ -33,6 +41,7 @@ export class SeriesWriter {
   constructor(
     private readonly store: WriteSamples,
     private readonly clock: Clock,
+    private readonly histogramLimits?: () => HistogramLimits | undefined,
   ) {}
 
   /** The keys of the rules that have open series. */
@@ -79,9 +88,10 @@ export class SeriesWriter {
     const open = this.#open.get(rule);
     const ended = open?.size === series.size ? [] : [...(open ?? [])].filter(([key]) => !series.has(key));
     let [refusal, failure] = [] as (Fault | undefined)[];
-    for (const batch of batchesOf(series, ended, timeMs)) {
+    const limits = this.histogramLimits?.() ?? DEFAULT_HISTOGRAM_LIMITS;
+    for (const { batch, histograms } of batchesOf(series, ended, timeMs, limits)) {
       try {
-        const fault = await this.store(batch, rule);
+        const fault = await this.store(batch, rule, histograms);
         refusal ??= fault;
       } catch (error) {
         failure ??= toFault(error);
@@ -101,19 +111,26 @@ export class SeriesWriter {
   }
 }
 
+/** A histogram is never cut. Its marker is that of a float, because only its anchor needs one. */
 function* batchesOf(
   series: DerivedSeries,
   ended: readonly (readonly [key: string, OpenSeries])[],
   timeMs: number,
-): Generator<SampleBatch> {
+  limits: HistogramLimits,
+): Generator<{ readonly batch: SampleBatch; readonly histograms: RequestHistograms | undefined }> {
   const all = [...series, ...ended];
-  for (let from = 0; from < all.length; from += BATCH_SAMPLES_MAX) {
+  for (let next = 0; next < all.length;) {
     const batch = new SampleBatch();
-    for (const [key, item] of all.slice(from, from + BATCH_SAMPLES_MAX)) {
-      if ('value' in item) batch.of(item.hostId).add(key, timeMs, item.value);
+    const histograms = new HistogramWriter(limits);
+    for (let weight = 0; next < all.length && weight < BATCH_WEIGHT_MAX; next++) {
+      const [key, item] = all[next] as (typeof all)[number];
+      const histogram = 'value' in item ? item.histogram : undefined;
+      if (histogram !== undefined) histograms.add(item.hostId, key, timeMs, histogram);
+      else if ('value' in item) batch.of(item.hostId).add(key, timeMs, item.value);
       else batch.of(item.hostId).add(key, timeMs, Number.NaN, true);
+      weight += histogram === undefined ? 1 : HISTOGRAM_WEIGHT;
     }
-    yield batch;
+    yield { batch, histograms: histograms.finish() };
   }
 }
 

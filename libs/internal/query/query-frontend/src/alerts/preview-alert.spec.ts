@@ -32,3 +32,9 @@ test('a range vector is not a valid condition', async () => {
   const draft = { ...DRAFT, expression: 'load1[5m]' };
   await expect(previewAlert(draft, overloaded(1))).rejects.toMatchObject({ code: 'invalid_argument' });
 });
+
+test('a histogram fires with its count as the value', async () => {
+  const histograms = [660, 675, 690].map((seconds) => [seconds, { count: '4', sum: '9' }] as const);
+  const data = { resultType: 'matrix', result: [{ metric: {}, histograms }] } as const;
+  expect(await previewAlert(DRAFT, async () => ({ data }))).toMatchObject({ firings: [{ value: '4' }] });
+});

@@ -10,6 +10,7 @@ import {
 } from '@ringwatch/alerting/internal';
 import { Fault } from '@ringwatch/kernel';
 import type { Series } from '@ringwatch/promql';
+import type { Buckets, Histogram } from '@ringwatch/promql/internal/histograms';
 import { QUERY_LIMIT } from '../../runtime/query-limits.ts';
 import { SeriesOwners } from '../../select/series-owners.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
@@ -50,10 +51,11 @@ async function evaluateInstant(
   if (value.type === 'scalar') return { samples: [{ labels: {}, value: value.value }] };
   if (value.type !== 'vector')
     throw new Fault('invalid_argument', `the result is a ${value.type}; use an instant vector or a scalar`);
-  const toSample = ({ labels, values }: Series): RuleSample => ({
+  const toSample = ({ labels, values, histograms }: Series): RuleSample => ({
     labels,
     value: values[0] as number,
     isReported: owners.isReported(labels),
+    ...(histograms?.[0] !== undefined && { histogram: detach(histograms[0]) }),
   });
   if (isolation !== 'hosts') return { samples: value.series.slice(0, samplesMax).map(toSample) };
   const all = value.series.map((series) => ({
@@ -64,4 +66,13 @@ async function evaluateInstant(
   const { kept, truncatedHosts } = shareAmongHosts(active, samplesMax);
   for (const hostId of owners.truncatedHosts) truncatedHosts.add(hostId);
   return { samples: kept, truncatedHosts: [...truncatedHosts] };
+}
+
+/** Buckets may be views of a whole series' memory, which a message to another thread would copy. */
+function detach(histogram: Histogram): Histogram {
+  const copy = ({ indexes, counts }: Buckets): Buckets => ({
+    indexes: Array.from(indexes),
+    counts: Array.from(counts),
+  });
+  return { ...histogram, positive: copy(histogram.positive), negative: copy(histogram.negative) };
 }

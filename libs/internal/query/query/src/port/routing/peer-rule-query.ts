@@ -3,6 +3,7 @@ import type { RuleSample, RunRuleQuery } from '@ringwatch/alerting';
 import type { Expansion, RuleQuery, RuleQueryResult } from '@ringwatch/alerting/internal';
 import type { ReadFrame } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
+import type { Histogram } from '@ringwatch/promql/internal/histograms';
 import { withHeartbeats } from '../../runtime/heartbeats.ts';
 import { framesOf, messagesOf } from '../read-frames.ts';
 import { decodeWire, encodeWire } from '../wire-format.ts';
@@ -12,12 +13,14 @@ import { untilSilent } from './silence.ts';
 interface WireResult extends Omit<RuleQueryResult, 'samples' | 'expansions'> {
   /** The values of the samples, because JSON has no NaN, infinity or -0. */
   readonly values: Float64Array;
+  /** Parallel to `values`. Absent if all samples are floats. */
+  readonly histograms?: readonly (Histogram | null)[];
   /** {@link Texts} as JSON, because the wire format would inspect every label. */
   readonly texts: string;
 }
 
 interface Texts {
-  readonly samples: readonly Omit<RuleSample, 'value'>[];
+  readonly samples: readonly Omit<RuleSample, 'value' | 'histogram'>[];
   readonly expansions: readonly (readonly [key: string, entries: EntryOf<Expansion>[]])[];
 }
 
@@ -52,17 +55,27 @@ export function serveRuleQuery(
 
 function toWire({ samples, expansions, ...rest }: RuleQueryResult): WireResult {
   const texts: Texts = {
-    samples: samples.map(({ value: _value, ...sample }) => sample),
+    samples: samples.map(({ value: _value, histogram: _histogram, ...sample }) => sample),
     expansions: Array.from(expansions, ([key, expansion]) => [key, [...expansion]]),
   };
-  return { ...rest, values: Float64Array.from(samples, ({ value }) => value), texts: JSON.stringify(texts) };
+  const hasHistograms = samples.some(({ histogram }) => histogram !== undefined);
+  return {
+    ...rest,
+    values: Float64Array.from(samples, ({ value }) => value),
+    ...(hasHistograms && { histograms: samples.map(({ histogram }) => histogram ?? null) }),
+    texts: JSON.stringify(texts),
+  };
 }
 
-function fromWire({ values, texts, ...rest }: WireResult): RuleQueryResult {
+function fromWire({ values, histograms, texts, ...rest }: WireResult): RuleQueryResult {
   const { samples, expansions } = JSON.parse(texts) as Texts;
   return {
     ...rest,
-    samples: samples.map((sample, i) => ({ ...sample, value: values[i] as number })),
+    samples: samples.map((sample, i) => ({
+      ...sample,
+      value: values[i] as number,
+      histogram: histograms?.[i] ?? undefined,
+    })),
     expansions: new Map(expansions.map(([key, entries]) => [key, new Map(entries)])),
   };
 }
