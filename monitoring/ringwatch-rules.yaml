@@ -935,9 +935,9 @@ groups:
         annotations:
           summary: Distinct OTLP resources of sender {{ $labels.sender }} write the same series, such as {{
             $labels.metric }}
-          description: Their values are mixed or lost. The responses and the broker's log name the attributes that
-            differ. Add one of them to promoteResourceAttributes in brokers/settings, or give each resource
-            its own service.instance.id.
+          description: Their values are mixed or lost. Give each process its own service.instance.id. If the responses
+            and the broker's log name attributes that differ, you can instead add one of them to
+            promoteResourceAttributes in brokers/settings.
       - alert: RingwatchSenderRejected
         expr: time() - max by (job, sender, reason)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason!~"series_budget|schemas_full|native_histogram|delta|resource_collision"}[1m]))

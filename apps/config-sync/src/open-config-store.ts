@@ -39,6 +39,7 @@ export async function openConfigStore(
     hasRuleFiles: () => version.has('ruleFiles'),
     hasDropRules: () => version.has('dropRules'),
     hasPromotedAttributes: () => version.has('promotedAttributes'),
+    hasOtlpOptions: () => version.has('otlpOptions'),
     hasHistograms: () => version.has('histograms'),
     hasRollupRetention: () => version.has('rollupRetention'),
     hasBuckets: () => version.has('buckets'),

@@ -135,6 +135,14 @@ export const brokerSettings = z
       description: 'OTLP resource attributes that become labels of every series of their resource',
       defaultText: 'none, apart from host.name',
     }),
+    otlpCountFromStartTime: z.boolean().optional().meta({
+      description: 'Cumulative OTLP counters and histograms get a sample of 0 at their start time',
+      defaultText: 'false',
+    }),
+    otlpKeepReplacedAttributes: z.boolean().optional().meta({
+      description: 'An OTLP attribute that job, instance, le or quantile replaces is kept as exported_NAME',
+      defaultText: 'false',
+    }),
     histogramSchemaMax: z.number().int().min(-4).max(8).optional().meta({
       description: 'The finest schema of a stored native histogram. Brokers merge the buckets of finer ones',
       defaultText: '3',

@@ -18,18 +18,20 @@ import {
 } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { ResourceCollisions } from '@ringwatch/otlp';
+import { OtlpReceiver } from '@ringwatch/otlp/internal';
 import { targetLabels } from '@ringwatch/query';
 import { WriteDecoder } from '@ringwatch/remote-write';
 import { BatchDecoder } from '@ringwatch/samples/internal';
 import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
+import type { ReadPath } from '../query/read-path.ts';
 import type { SettingsHolder } from '../settings.ts';
 import { BackfillController } from './backfill.controller.ts';
 import { HaPairsController } from './ha-pairs.controller.ts';
 import { IngestController } from './ingest.controller.ts';
 import { IngestFeatures } from './ingest-features.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
-import { OTLP_BYTES_MAX, OtlpController, PROMOTED_ATTRIBUTES } from './otlp.controller.ts';
+import { createOtlpReceiver } from './otlp-receiver.ts';
+import { OTLP_BYTES_MAX, OtlpController } from './otlp.controller.ts';
 import { RemoteWriteController } from './remote-write.controller.ts';
 import { ReportsController } from './reports.controller.ts';
 import { RoutingController } from './routing.controller.ts';
@@ -43,6 +45,7 @@ export interface IngestParts {
   readonly control: ControlGroup;
   readonly settings: SettingsHolder;
   readonly clock: Clock;
+  readonly readPath: ReadPath;
   readonly otlpBytesMax: number;
 }
 
@@ -93,6 +96,7 @@ export class IngestModule {
     const isSupported = (): boolean => hasFeature(control.state.clusterVersion, 'selfReports');
     const { budgetBytes } = partitions.seriesBudget.usage;
     const findKey = findHeldKeys(partitions);
+    const features = new IngestFeatures(control, settings);
     return {
       module: IngestModule,
       controllers: [
@@ -111,10 +115,9 @@ export class IngestModule {
         { provide: CommitTick, useValue: new CommitTick(clock) },
         { provide: RecentDrops, useValue: drops },
         { provide: FairIngest, useValue: ingest },
-        { provide: IngestFeatures, useValue: new IngestFeatures(control, settings) },
+        { provide: IngestFeatures, useValue: features },
         { provide: OTLP_BYTES_MAX, useValue: otlpBytesMax },
-        { provide: PROMOTED_ATTRIBUTES, useValue: () => settings.promoteResourceAttributes },
-        { provide: ResourceCollisions, useValue: new ResourceCollisions(clock) },
+        { provide: OtlpReceiver, useValue: createOtlpReceiver(parts, features) },
         { provide: HaFilter, useValue: haFilter },
         { provide: HaPairs, useValue: haPairs },
         { provide: ReporterLimits, useValue: limits },

@@ -6,13 +6,11 @@ import {
   encodingOf,
   METRICS_SERVICE,
   OTLP_LIMITS,
-  ResourceCollisions,
-  responseOf,
-  translate,
   withRefusalFields,
   type ExportRequest,
   type ExportResponse,
 } from '@ringwatch/otlp';
+import { OtlpReceiver } from '@ringwatch/otlp/internal';
 import { Route } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
@@ -21,7 +19,6 @@ import { inflate, tooLarge } from './json-body.ts';
 import { Reporters } from './reporters.ts';
 
 export const OTLP_BYTES_MAX = Symbol('the size limit of an OTLP request');
-export const PROMOTED_ATTRIBUTES = Symbol('returns the setting promoteResourceAttributes');
 
 const CONTENT = { 'application/x-protobuf': {}, 'application/json': {} };
 const STATUS = { description: 'A google.rpc.Status in the encoding of the request', content: CONTENT };
@@ -40,9 +37,8 @@ export class OtlpController {
   constructor(
     private readonly ingest: FairIngest,
     private readonly reporters: Reporters,
-    private readonly collisions: ResourceCollisions,
+    private readonly receiver: OtlpReceiver,
     private readonly drops: RecentDrops,
-    @Inject(PROMOTED_ATTRIBUTES) private readonly promotedAttributes: () => readonly string[] | undefined,
     @Inject(OTLP_BYTES_MAX) private readonly bytesMax: number,
   ) {}
 
@@ -79,10 +75,9 @@ export class OtlpController {
     reporter: Reporter,
     { hasRefusalFields = false } = {},
   ): Promise<ExportResponse> {
-    const request = translate(decoded, this.promotedAttributes());
-    const stored = await this.ingest.storeSamples(request, reporter, { protocol: 'otlp' });
-    const collision = this.collisions.find(request.resources, stored.firstFault === undefined);
-    const response = responseOf(request, stored, collision?.detail);
+    const { response, stored, collision } = await this.receiver.receive(decoded, (request) =>
+      this.ingest.storeSamples(request, reporter, { protocol: 'otlp' }),
+    );
     if (collision !== undefined) this.drops.recordCollision(collision, senderNameOf(reporter));
     return hasRefusalFields ? withRefusalFields(response, stored) : response;
   }

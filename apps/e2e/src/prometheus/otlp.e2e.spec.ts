@@ -93,14 +93,14 @@ test.each([
   expect(await valuesOf('target_info{telemetry_sdk_language="nodejs"}')).toEqual({ target_info: '1' });
 });
 
-test('gzip is bounded, and unsupported or invalid data does not affect the rest of a request', async () => {
+test('gzip is bounded, and invalid data does not affect the rest of a request', async () => {
   const point = { timeUnixNano: `${Date.now()}000000`, asInt: 7 };
   const send = (...metrics: readonly object[]) => {
     const json = JSON.stringify({ resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
     return postGzip(json);
   };
-  const delta = { name: 'delta', sum: { aggregationTemporality: 1, dataPoints: [point] } };
-  expect(await send(delta, { name: 'kept.a', gauge: { dataPoints: [point] } })).toMatchObject({
+  const invalid = { name: 'invalid', sum: { dataPoints: [point] } };
+  expect(await send(invalid, { name: 'kept.a', gauge: { dataPoints: [point] } })).toMatchObject({
     status: 200,
     body: { partialSuccess: { rejectedDataPoints: '1' } },
   });
@@ -111,7 +111,7 @@ test('gzip is bounded, and unsupported or invalid data does not affect the rest 
       partialSuccess: { rejectedDataPoints: '1', errorMessage: expect.stringContaining('kept_b') as unknown },
     },
   });
-  expect(await valuesOf('{__name__=~"kept.*|delta"}')).toEqual({ kept_a: '7', kept_b: '7' });
+  expect(await valuesOf('{__name__=~"kept.*|invalid"}')).toEqual({ kept_a: '7', kept_b: '7' });
   expect(await postGzip(Buffer.alloc(65 * 1024 * 1024))).toMatchObject({
     status: 413,
     body: { reason: 'body_too_large' },

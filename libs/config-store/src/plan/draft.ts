@@ -118,6 +118,7 @@ export class Draft {
       hasDropRules: () => checks.hasDropRules?.() ?? Promise.resolve(false),
       hasPromotedAttributes: () => checks.hasPromotedAttributes?.() ?? Promise.resolve(false),
       hasRollupRetention: () => checks.hasRollupRetention?.() ?? Promise.resolve(false),
+      hasOtlpOptions: () => checks.hasOtlpOptions?.() ?? Promise.resolve(false),
       hasHistograms: () => checks.hasHistograms?.() ?? Promise.resolve(false),
       hasBuckets: () => (hasBuckets ??= checks.hasBuckets?.() ?? Promise.resolve(false)),
       checkSelector: (selector) => checks.checkSelector?.(selector),

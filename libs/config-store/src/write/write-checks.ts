@@ -28,6 +28,8 @@ export interface AlertRuleChecks {
   hasRollupRetention?(): Promise<boolean>;
   /** @internal As `isFinalised`, for version 11. If absent, the settings of histograms are refused. */
   hasHistograms?(): Promise<boolean>;
+  /** @internal As `isFinalised`, for version 11. If absent, the options of OTLP are refused. */
+  hasOtlpOptions?(): Promise<boolean>;
   /** @throws {Fault} for an invalid series selector. */
   checkSelector?(selector: string): unknown;
 }
@@ -75,6 +77,9 @@ export async function checkChange(
     for (const name of ['histogramSchemaMax', 'histogramBucketsMax'] as const)
       if (settings[name] !== undefined && (await checks?.hasHistograms?.()) !== true)
         throw oldCluster(`the setting ${name}`, 'histograms');
+    for (const name of ['otlpCountFromStartTime', 'otlpKeepReplacedAttributes'] as const)
+      if (settings[name] !== undefined && (await checks?.hasOtlpOptions?.()) !== true)
+        throw oldCluster(`the setting ${name}`, 'otlpOptions');
   }
   if (family === 'storage-clusters' && valueOf(family, text).credentials !== undefined)
     await requireFinalised('a storage cluster with credentials', checks);

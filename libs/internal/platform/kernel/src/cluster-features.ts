@@ -118,6 +118,8 @@ export const FEATURE_VERSIONS = {
   histograms: 11,
   /** OTLP deltas are stored, whose rates earlier releases would compute as those of counters. */
   deltas: 11,
+  /** The settings may have `otlpCountFromStartTime` and `otlpKeepReplacedAttributes`. */
+  otlpOptions: 11,
 } as const;
 
 export type ClusterFeature = keyof typeof FEATURE_VERSIONS;

@@ -1,4 +1,5 @@
 /** Converts the attributes of resources and data points to labels. */
+import { DELTA, TEMPORALITY_LABEL } from '@ringwatch/samples/internal';
 import type { AnyValue, KeyValue } from './messages.ts';
 import { labelNameOf } from './names.ts';
 
@@ -52,6 +53,21 @@ export function resourceLabelsOf(
   const chosen = attributes.filter(({ key = '' }) => promotedKeys.has(key));
   for (const { key = '', value } of chosen.sort(byKey)) promote(labelNameOf(key), textOf(value));
   return { identity, promoted, described };
+}
+
+/** Renames a label to `exported_NAME`, as a scrape does. The prefix is repeated until the name is free. */
+export function exportLabel(labels: LabelMap, name: string): void {
+  let exported = `exported_${name}`;
+  while (labels.get(exported)) exported = `exported_${exported}`;
+  labels.set(exported, labels.get(name) ?? '');
+  labels.delete(name);
+}
+
+/** The label decides how `rate` reads a series, so an attribute must not contradict the temporality. */
+export function markTemporality(labels: LabelMap, isDelta: boolean): void {
+  const given = labels.get(TEMPORALITY_LABEL);
+  if (given && (given === DELTA) !== isDelta) exportLabel(labels, TEMPORALITY_LABEL);
+  if (isDelta) labels.set(TEMPORALITY_LABEL, DELTA);
 }
 
 /** Returns the attributes that have a value, as text and in the order of their keys. */

@@ -7,6 +7,7 @@ import {
   MESSAGES,
   TEMPORALITIES,
   type ExportRequest,
+  type Field,
   type MessageName,
   type Scalar,
 } from './messages.ts';
@@ -21,6 +22,7 @@ const JSON_LIMITS: JsonLimits = {
   lengthMax: itemsMax,
 };
 
+const UINT64_END = 2n ** 64n;
 const INTEGER = /^-?\d{1,20}$/;
 const DOUBLE = /^(?:NaN|-?Infinity|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
 
@@ -31,10 +33,12 @@ const SCALARS: Readonly<Record<Scalar, readonly [string, (value: unknown) => unk
   bool: ['true or false', (value) => (typeof value === 'boolean' ? value : undefined)],
   double: ['a number', toDouble],
   uint32: ['an unsigned 32-bit integer', toUint32],
+  sint32: ['a 32-bit integer', toInt32],
   temporality: ['an aggregation temporality', toTemporality],
   int64: ['a 64-bit integer', toInt64],
   sfixed64: ['a 64-bit integer', toInt64],
-  fixed64: ['an unsigned 64-bit integer', (value) => toInteger(value, 0n, 2n ** 64n)],
+  uint64: ['an unsigned 64-bit integer', toUint64],
+  fixed64: ['an unsigned 64-bit integer', toUint64],
 };
 
 /** OTLP prescribes lowerCamelCase names, but the Collector also accepts those of the `.proto` files. */
@@ -67,7 +71,7 @@ function toMessage(type: MessageName, json: unknown, path: string, depth: number
   for (const { field, protoName } of FIELDS.get(type) ?? []) {
     const [name, fieldType, rule] = field;
     const value = members[name] ?? members[protoName] ?? undefined;
-    if (value === undefined) continue;
+    if (value === undefined || isSkipped(field, value)) continue;
     if (rule === 'oneof' && chosen !== undefined) throw mismatch(path, `either ${chosen} or ${name}`);
     if (rule === 'oneof') chosen = name;
     const at = path === '' ? name : `${path}.${name}`;
@@ -76,6 +80,10 @@ function toMessage(type: MessageName, json: unknown, path: string, depth: number
     else message[name] = value.map((element, i) => toValue(fieldType, element, `${at}[${i}]`, depth));
   }
   return message;
+}
+
+function isSkipped([, type, rule]: Field, json: unknown): boolean {
+  return rule === 'lenient' && !isMessage(type) && SCALARS[type][1](json) === undefined;
 }
 
 function toValue(type: Scalar | MessageName, json: unknown, path: string, depth: number): unknown {
@@ -96,6 +104,15 @@ function toInteger(value: unknown, min: bigint, end: bigint): bigint | undefined
 /** A JSON number near the largest value is rounded up to 2^63 when it is parsed. */
 function toInt64(value: unknown): bigint | undefined {
   return value === 2 ** 63 ? 2n ** 63n - 1n : toInteger(value, -(2n ** 63n), 2n ** 63n);
+}
+
+function toUint64(value: unknown): bigint | undefined {
+  return toInteger(value, 0n, UINT64_END);
+}
+
+function toInt32(value: unknown): number | undefined {
+  const integer = toInteger(value, -(2n ** 31n), 2n ** 31n);
+  return integer === undefined ? undefined : Number(integer);
 }
 
 function toUint32(value: unknown): number | undefined {

@@ -18,8 +18,10 @@ const SCALARS: Readonly<Record<Scalar, readonly [WireType, (reader: BinaryReader
   bytes: [WireType.LengthDelimited, (reader) => Buffer.from(reader.bytes()).toString('base64')],
   bool: [WireType.Varint, (reader) => reader.bool()],
   uint32: [WireType.Varint, (reader) => reader.uint32()],
+  sint32: [WireType.Varint, (reader) => reader.sint32()],
   temporality: [WireType.Varint, (reader) => reader.int32()],
   int64: [WireType.Varint, (reader) => BigInt(reader.int64())],
+  uint64: [WireType.Varint, (reader) => BigInt(reader.uint64())],
   double: [WireType.Bit64, (reader) => reader.double()],
   fixed64: [WireType.Bit64, (reader) => BigInt(reader.fixed64())],
   sfixed64: [WireType.Bit64, (reader) => BigInt(reader.sfixed64())],
@@ -55,7 +57,7 @@ class Decoder {
       this.#countItem();
       const [number, wireType] = reader.tag();
       const field = fields[number];
-      if (field === undefined) reader.skip(wireType, number);
+      if (field === undefined || isSkipped(field, wireType)) reader.skip(wireType, number);
       else this.#field(field, wireType, message, depth);
       if (field?.[2] === 'oneof') clearAlternatives(message, fields, field);
     }
@@ -100,6 +102,10 @@ class Decoder {
   #countItem(): void {
     if (++this.#items > OTLP_LIMITS.itemsMax) throw tooManyFields();
   }
+}
+
+function isSkipped([, type, rule]: Field, wireType: WireType): boolean {
+  return rule === 'lenient' && !isMessage(type) && SCALARS[type][0] !== wireType;
 }
 
 function checkWireType(name: string, actual: WireType, expected: WireType): void {

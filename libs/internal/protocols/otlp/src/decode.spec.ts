@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { decodeJson } from './decode-json.ts';
 import { decodeProtobuf } from './decode-protobuf.ts';
 import { OTLP_LIMITS } from './limits.ts';
-import type { AnyValue } from './messages.ts';
-import { linesOf, toJson, toProtobuf } from './requests.suite.ts';
+import type { AnyValue, ExportRequest } from './messages.ts';
+import { attributesOf, FINALISED, linesOf, requestOf, toJson, toProtobuf } from './requests.suite.ts';
 import { translate } from './translate.ts';
 
 /** A length-delimited field of less than 128 bytes, in hex. */
@@ -34,6 +34,54 @@ test('summaries, flags and exemplars have the field numbers of OTLP', () => {
       { exemplar: 1 },
     ]);
   }
+});
+
+test('exponential histograms have the field numbers and the integer types of OTLP', () => {
+  const buckets = [field('42', '0803', field('12', '01ac02')), field('4a', '0802', '1001')];
+  const counts = ['213001000000000000', `29${HALF}`, '3001', '390200000000000000'];
+  const point = field('0a', '110100000000000000', `19${TWO_MS}`, ...counts, ...buckets, '5a00', `71${HALF}`);
+  const [resource] = fromHex(metricHex(field('52', point, '1001'))).resourceMetrics ?? [];
+  expect(resource?.scopeMetrics?.[0]?.metrics?.[0]?.exponentialHistogram).toEqual({
+    aggregationTemporality: 1,
+    dataPoints: [
+      {
+        startTimeUnixNano: 1n,
+        timeUnixNano: 2_000_000n,
+        count: 304n,
+        sum: 0.5,
+        scale: -1,
+        zeroCount: 2n,
+        positive: { offset: -2, bucketCounts: [1n, 300n] },
+        negative: { offset: 1, bucketCounts: [1n] },
+        exemplars: [{}],
+        zeroThreshold: 0.5,
+      },
+    ],
+  });
+});
+
+test('a malformed start time is ignored in both encodings', () => {
+  const json = metricJson({ gauge: { dataPoints: [{ startTimeUnixNano: '', asInt: 1 }] } });
+  expect(linesOf(translate(decodeJson(json)))).toEqual(['m 1 0']);
+  const hex = metricHex(field('2a', field('0a', '1005', `21${ONE}`)));
+  expect(linesOf(translate(fromHex(hex)))).toEqual(['m 1 0']);
+});
+
+test.each([
+  ['protobuf', (request: ExportRequest) => decodeProtobuf(toProtobuf(request))],
+  ['JSON', (request: ExportRequest) => decodeJson(toJson(request))],
+])('8,192 points of 160 buckets fit one request in %s', { tags: ['full'], timeout: 120_000 }, (_, recode) => {
+  const positive = { offset: -80, bucketCounts: Array.from({ length: 160 }, () => 100n) };
+  const shared = Object.fromEntries(Array.from({ length: 7 }, (__, i) => [`name${i}`, 'value']));
+  const dataPoints = Array.from({ length: 8_192 }, (__, i) => {
+    const attributes = attributesOf({ ...shared, id: String(i) });
+    return { attributes, timeUnixNano: 1n, count: 16_000n, sum: 1, scale: 3, positive };
+  });
+  const request = requestOf([{ name: 'h', exponentialHistogram: { aggregationTemporality: 1, dataPoints } }]);
+  expect(toJson(request).length).toBeLessThan(OTLP_LIMITS.bodyBytesMax);
+  const { histograms } = translate(recode(request), [], FINALISED);
+  expect(histograms?.count).toBe(8_192);
+  expect(histograms?.invalid).toBeUndefined();
 });
 
 test('protobuf: unknown fields are skipped, repeated messages merge, and the last of a oneof wins', () => {
@@ -73,6 +121,7 @@ test.each([
   [{ gauge: { dataPoints: [{ asDouble: '' }] } }, 'a number'],
   [{ gauge: { dataPoints: [null] } }, 'an object'],
   [{ gauge: { dataPoints: {} } }, 'an array'],
+  [{ exponentialHistogram: { dataPoints: [{ positive: { offset: 2 ** 31 } }] } }, 'a 32-bit integer'],
   [{ gauge: {}, sum: {} }, 'either gauge or sum'],
 ])('the JSON metric %j is refused: %s', (metric, problem) => {
   expect(() => decodeJson(metricJson(metric))).toThrow(problem);

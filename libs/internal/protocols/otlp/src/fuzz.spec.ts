@@ -7,24 +7,50 @@ import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { decodeJson } from './decode-json.ts';
 import { decodeProtobuf } from './decode-protobuf.ts';
-import { isMessage, MESSAGES, type ExportRequest, type MessageName, type Scalar } from './messages.ts';
-import { linesOf, toJson, toProtobuf } from './requests.suite.ts';
+import {
+  isMessage,
+  MESSAGES,
+  type DataPoint,
+  type ExportRequest,
+  type MessageName,
+  type Scalar,
+} from './messages.ts';
+import { FINALISED, linesOf, toJson, toProtobuf } from './requests.suite.ts';
+import { StartZeros } from './start-zeros.ts';
 import { translate } from './translate.ts';
 
 const SEEDS = Array.from({ length: caseCount(600) }, (_, i) => i + 1);
 const MUTATIONS_PER_SEED = 5;
 const LABELS = ['le', 'quantile', 'job', 'instance', 'host.name', 'service.name', 'service.instance.id'];
 const VALUES: Readonly<Record<Scalar, readonly unknown[]>> = {
-  string: [...LABELS, '', 'a.b', 'a_b', '9', 'z:1', 'By/s', '1', 'x,le="', '\\\n', 'é😀', '__name__'],
+  string: [
+    ...LABELS,
+    '',
+    'a.b',
+    'a_b',
+    '9',
+    'z:1',
+    'By/s',
+    '1',
+    'x,le="',
+    '\\\n',
+    'é😀',
+    '__name__',
+    '__temporality__',
+    'delta',
+  ],
   bytes: ['', '/wA='],
   bool: [true, false],
   double: [0, 0.1, -3, 1e-9, 1e300, Infinity, -Infinity, Number.NaN],
   uint32: [0, 0, 1, 2 ** 32 - 2],
-  temporality: [0, 1, 2, 2, 2, 9],
+  sint32: [0, 0, 3, -5, 20, 2 ** 31 - 1, -(2 ** 31)],
+  uint64: [0n, 0n, 3n, 2n ** 64n - 1n],
+  temporality: [0, 1, 1, 2, 2, 2, 9],
   int64: [0n, -(2n ** 63n), 2n ** 63n - 1n],
   sfixed64: [7n, -(2n ** 63n)],
   fixed64: [0n, 3n, 1_700_000_000_000_000_000n, 2n ** 64n - 1n],
 };
+const PART = /^(?:sum|layout|zero:\d.*|(?:-[1-4]|[0-3])[np]-?\d{1,4})$/;
 const JSON_VALUES = ['null', '{}', '[]', '[null]', '""', '"\\ud800"', '-1', '1e999', '0.5', 'true'];
 
 function pick<T>(random: Random, values: readonly T[]): T {
@@ -43,7 +69,25 @@ function generate(random: Random, type: MessageName = 'ExportRequest', depth = 1
       isMessage(fieldType) ? generate(random, fieldType, depth + 1) : pick(random, VALUES[fieldType]);
     message[name] = rule === 'repeated' ? Array.from({ length: 1 + randomBelow(random, 2) }, value) : value();
   }
-  return message;
+  return type === 'ExponentialPoint' && randomBelow(random, 4) > 0 ? makePlausible(message) : message;
+}
+
+/** Most random exponential points would be refused for their count or their zero threshold. */
+function makePlausible(point: DataPoint): object {
+  const counts = [point.positive, point.negative].flatMap((side) => side?.bucketCounts ?? []);
+  const count = counts.reduce((sum, one) => sum + one, point.zeroCount ?? 0n);
+  return { ...point, count: BigInt.asUintN(64, count), zeroThreshold: 0.5 };
+}
+
+/** The seed selects the cluster version and the settings. */
+function translateWith(seed: number, request: ExportRequest) {
+  if (seed % 5 === 0) return translate(request);
+  const zeros = seed % 5 === 1 ? new StartZeros(() => true).forRequest() : undefined;
+  return translate(request, [], {
+    ...FINALISED,
+    zeros,
+    replacedAttributes: seed % 3 === 0 ? 'keep' : 'warn',
+  });
 }
 
 function mutateBytes(random: Random, bytes: Uint8Array): Uint8Array {
@@ -64,11 +108,12 @@ function mutateValue(random: Random, json: Buffer): Buffer {
 }
 
 /** Returns the keys that violate the contract of a `SampleRequest`. */
-function violationsOf({ batch }: SampleRequest): string[] {
-  return batch.hosts.flatMap(({ hostId, keys, timesMs }) =>
+function violationsOf({ batch, histograms }: SampleRequest): string[] {
+  return [...batch.hosts, ...(histograms?.batch.hosts ?? [])].flatMap(({ hostId, keys, timesMs }) =>
     keys.filter((key, i) => {
       const labels = new Map(parseSeriesKey(key).labels);
       const isOfHost = hostOfSeries((name) => labels.get(name)) === hostId;
+      if (!PART.test(labels.get('~part') ?? 'sum')) return true;
       return canonicalSeriesKey(key) !== key || !isOfHost || !Number.isSafeInteger(timesMs[i]);
     }),
   );
@@ -76,21 +121,24 @@ function violationsOf({ batch }: SampleRequest): string[] {
 
 test('both encodings of a random request give its samples, with canonical keys and the right hosts', () => {
   let samples = 0;
+  let histograms = 0;
   for (const seed of SEEDS) {
     const request = generate(new SeededRandom(seed));
-    const expected = translate(request);
+    const expected = translateWith(seed, request);
+    histograms += expected.histograms?.count ?? 0;
     samples += expected.batch.size;
     expect(violationsOf(expected), `seed ${seed}`).toEqual([]);
     for (const decoded of [
       decodeJson(toJson(request)),
       decodeProtobuf(toProtobuf(request, seed % 2 === 0)),
     ]) {
-      const actual = translate(decoded);
+      const actual = translateWith(seed, decoded);
       expect(linesOf(actual), `seed ${seed}`).toEqual(linesOf(expected));
-      const opaque = { batch: 0, onRefused: 0, countRefusedPoints: 0 };
+      const opaque = { batch: 0, histograms: 0, onRefused: 0, countRefusedPoints: 0 };
       expect({ ...actual, ...opaque }, `seed ${seed}`).toEqual({ ...expected, ...opaque });
     }
   }
+  expect(histograms).toBeGreaterThan(caseCount(50));
   expect(samples).toBeGreaterThan(caseCount(1_000));
 });
 
@@ -99,7 +147,7 @@ test('a corrupt request gives valid samples or an invalid_argument fault', () =>
   const attempt = (seed: number, decode: () => ExportRequest): void => {
     let request: SampleRequest;
     try {
-      request = translate(decode());
+      request = translateWith(seed, decode());
     } catch (error) {
       if (!(error instanceof Fault) || error.code !== 'invalid_argument')
         throw new Error(`seed ${seed}`, { cause: error });

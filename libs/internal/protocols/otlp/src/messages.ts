@@ -44,9 +44,10 @@ export interface MetricData {
   readonly isMonotonic?: boolean;
 }
 
-/** The union of the fields of number, histogram and summary data points. */
+/** The union of the fields of all kinds of data points. */
 export interface DataPoint {
   readonly attributes?: readonly KeyValue[];
+  readonly startTimeUnixNano?: bigint;
   readonly timeUnixNano?: bigint;
   readonly flags?: number;
   readonly exemplars?: readonly object[];
@@ -57,6 +58,17 @@ export interface DataPoint {
   readonly bucketCounts?: readonly bigint[];
   readonly explicitBounds?: readonly number[];
   readonly quantileValues?: readonly { readonly quantile?: number; readonly value?: number }[];
+  readonly scale?: number;
+  readonly zeroCount?: bigint;
+  readonly zeroThreshold?: number;
+  readonly positive?: ExponentialBuckets;
+  readonly negative?: ExponentialBuckets;
+}
+
+export interface ExponentialBuckets {
+  /** The index of the first bucket. */
+  readonly offset?: number;
+  readonly bucketCounts?: readonly bigint[];
 }
 
 export const TEMPORALITIES = ['UNSPECIFIED', 'DELTA', 'CUMULATIVE'] as const;
@@ -67,8 +79,10 @@ export type Scalar =
   | 'bool'
   | 'double'
   | 'uint32'
+  | 'sint32'
   | 'temporality'
   | 'int64'
+  | 'uint64'
   | 'fixed64'
   | 'sfixed64';
 
@@ -85,6 +99,8 @@ export type MessageName =
   | 'Summary'
   | 'NumberPoint'
   | 'HistogramPoint'
+  | 'ExponentialPoint'
+  | 'ExponentialBuckets'
   | 'SummaryPoint'
   | 'Quantile'
   | 'KeyValue'
@@ -93,8 +109,12 @@ export type MessageName =
   | 'KeyValueList'
   | 'Counted';
 
-/** A message has at most one `oneof` group. */
-export type Field = readonly [name: string, type: Scalar | MessageName, rule?: 'repeated' | 'oneof'];
+/** A message has at most one `oneof` group. A `lenient` field is skipped if it has the wrong type. */
+type Rule = 'repeated' | 'oneof' | 'lenient';
+export type Field = readonly [name: string, type: Scalar | MessageName, rule?: Rule];
+
+/** A point can be stored without its start time, so a malformed one does not fail the request. */
+const START_TIME: Field = ['startTimeUnixNano', 'fixed64', 'lenient'];
 
 /** The fields of each message by their protobuf number. Names are those of the JSON encoding. */
 export const MESSAGES: Readonly<Record<MessageName, Readonly<Record<number, Field>>>> = {
@@ -122,9 +142,13 @@ export const MESSAGES: Readonly<Record<MessageName, Readonly<Record<number, Fiel
     1: ['dataPoints', 'HistogramPoint', 'repeated'],
     2: ['aggregationTemporality', 'temporality'],
   },
-  ExponentialHistogram: { 1: ['dataPoints', 'Counted', 'repeated'] },
+  ExponentialHistogram: {
+    1: ['dataPoints', 'ExponentialPoint', 'repeated'],
+    2: ['aggregationTemporality', 'temporality'],
+  },
   Summary: { 1: ['dataPoints', 'SummaryPoint', 'repeated'] },
   NumberPoint: {
+    2: START_TIME,
     3: ['timeUnixNano', 'fixed64'],
     4: ['asDouble', 'double', 'oneof'],
     5: ['exemplars', 'Counted', 'repeated'],
@@ -133,6 +157,7 @@ export const MESSAGES: Readonly<Record<MessageName, Readonly<Record<number, Fiel
     8: ['flags', 'uint32'],
   },
   HistogramPoint: {
+    2: START_TIME,
     3: ['timeUnixNano', 'fixed64'],
     4: ['count', 'fixed64'],
     5: ['sum', 'double'],
@@ -142,7 +167,23 @@ export const MESSAGES: Readonly<Record<MessageName, Readonly<Record<number, Fiel
     9: ['attributes', 'KeyValue', 'repeated'],
     10: ['flags', 'uint32'],
   },
+  ExponentialPoint: {
+    1: ['attributes', 'KeyValue', 'repeated'],
+    2: START_TIME,
+    3: ['timeUnixNano', 'fixed64'],
+    4: ['count', 'fixed64'],
+    5: ['sum', 'double'],
+    6: ['scale', 'sint32'],
+    7: ['zeroCount', 'fixed64'],
+    8: ['positive', 'ExponentialBuckets'],
+    9: ['negative', 'ExponentialBuckets'],
+    10: ['flags', 'uint32'],
+    11: ['exemplars', 'Counted', 'repeated'],
+    14: ['zeroThreshold', 'double'],
+  },
+  ExponentialBuckets: { 1: ['offset', 'sint32'], 2: ['bucketCounts', 'uint64', 'repeated'] },
   SummaryPoint: {
+    2: START_TIME,
     3: ['timeUnixNano', 'fixed64'],
     4: ['count', 'fixed64'],
     5: ['sum', 'double'],
@@ -163,7 +204,7 @@ export const MESSAGES: Readonly<Record<MessageName, Readonly<Record<number, Fiel
   },
   ArrayValue: { 1: ['values', 'AnyValue', 'repeated'] },
   KeyValueList: { 1: ['values', 'KeyValue', 'repeated'] },
-  // Exemplars and the points of exponential histograms are only counted.
+  // Exemplars are only counted.
   Counted: {},
 };
 

@@ -1,11 +1,52 @@
-/** Expands a data point into the samples of the equivalent Prometheus series. */
+/** Expands a data point into the float samples of the equivalent Prometheus series. */
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { formatBound, type LabelMap } from './attributes.ts';
 import type { DataKind, DataPoint } from './messages.ts';
 
+/** The properties that the data points of a metric share. */
+export interface Family {
+  /** A metric name that needs no quotes. */
+  readonly name: string;
+  readonly kind: DataKind;
+  readonly isDelta: boolean;
+  /** Whether a point's value or count starts at 0 and never falls. */
+  readonly isCounting: boolean;
+}
+
+export interface PointSeries {
+  readonly family: Family;
+  readonly labels: LabelMap;
+  readonly hostId: string;
+  /** The name and the labels, without the suffix of a histogram's or a summary's series. */
+  readonly key: string;
+}
+
+/** A cumulative data point, as its value or count. */
+export interface Total {
+  readonly hostId: string;
+  /** The series that stores `value`. */
+  readonly key: string;
+  readonly startNs: bigint;
+  readonly timeMs: number;
+  readonly value: number;
+  readonly isCounting: boolean;
+}
+
 export interface PointSample {
   readonly key: string;
   readonly value: number;
+}
+
+/** The label that distinguishes the series of one data point. */
+export const BOUND_LABELS: Readonly<Partial<Record<DataKind, string>>> = {
+  histogram: 'le',
+  summary: 'quantile',
+};
+
+/** Returns the point as it was at its start time. Quantiles have no value then. */
+export function toZeroPoint({ sum, explicitBounds = [], bucketCounts = [] }: DataPoint): DataPoint {
+  const zero = { asInt: 0n, explicitBounds, bucketCounts: bucketCounts.map(() => 0n) };
+  return sum === undefined ? zero : { ...zero, sum: 0 };
 }
 
 /** The absent fields of a histogram or summary default to 0, but a gauge or sum must have a value. */
@@ -13,15 +54,26 @@ export function hasValue(kind: DataKind, { asDouble, asInt }: DataPoint): boolea
   return (kind !== 'gauge' && kind !== 'sum') || (asDouble ?? asInt) !== undefined;
 }
 
-/** `name` must be a metric name that needs no quotes. */
-export function* samplesOf(
-  name: string,
-  labels: LabelMap,
-  kind: DataKind,
-  point: DataPoint,
-): Generator<PointSample> {
+export function toMs(unixNano = 0n): number {
+  return Number(unixNano / 1_000_000n);
+}
+
+export function toTotal({ family, hostId, key }: PointSeries, point: DataPoint): Total {
+  const { name, kind, isCounting } = family;
+  const hasSuffix = kind === 'histogram' || kind === 'summary';
+  return {
+    hostId,
+    key: hasSuffix ? `${name}_count${key.slice(name.length)}` : key,
+    startNs: point.startTimeUnixNano ?? 0n,
+    timeMs: toMs(point.timeUnixNano),
+    value: Number(point.asInt ?? point.asDouble ?? point.count ?? 0),
+    isCounting,
+  };
+}
+
+export function* samplesOf({ family, labels, key }: PointSeries, point: DataPoint): Generator<PointSample> {
+  const { name, kind } = family;
   const { asDouble = Number.NaN, asInt, sum } = point;
-  const key = formatSeriesKey(name, Object.fromEntries(labels));
   if (kind === 'gauge' || kind === 'sum') return yield { key, value: Number(asInt ?? asDouble) };
   const braces = key.slice(name.length);
   const count = Number(point.count ?? 0);

@@ -5,10 +5,14 @@ export class RefusedPoints {
   /** By host and position, the number of each sample's data point. */
   readonly #points = new Map<string, (number | undefined)[]>();
   readonly #refused = new Set<number>();
+  /** By number, how many further points were added to a point. */
+  readonly #added = new Map<number | undefined, number>();
   #next = 0;
 
   get count(): number {
-    return this.#refused.size;
+    let count = 0;
+    for (const point of this.#refused) count += 1 + (this.#added.get(point) ?? 0);
+    return count;
   }
 
   /** Records that the samples of `host` from position `from` on belong to one data point. */
@@ -17,6 +21,12 @@ export class RefusedPoints {
     if (points.length === 0) this.#points.set(hostId, points);
     for (let position = from; position < size; position++) points[position] = this.#next;
     this.#next++;
+  }
+
+  /** Records a data point that has no sample of its own, because it was added to the one at `position`. */
+  addMergedPoint({ hostId }: HostSamples, position: number): void {
+    const point = this.#points.get(hostId)?.[position];
+    this.#added.set(point, (this.#added.get(point) ?? 0) + 1);
   }
 
   refuse(hostId: string, position: number, count: number): void {

@@ -1,6 +1,7 @@
 /** Builds export requests in both encodings for the specs. */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import type { SampleRequest } from '@ringwatch/samples';
+import { DEFAULT_HISTOGRAM_LIMITS } from '@ringwatch/samples/internal';
 import {
   isMessage,
   MESSAGES,
@@ -11,6 +12,11 @@ import {
   type Metric,
   type Scalar,
 } from './messages.ts';
+
+export const DELTA = 1;
+export const CUMULATIVE = 2;
+/** The options of `translate` in a finalised cluster. */
+export const FINALISED = { hasDeltas: true, histogramLimits: DEFAULT_HISTOGRAM_LIMITS } as const;
 
 export function attributesOf(values: Readonly<Record<string, string | AnyValue>>): KeyValue[] {
   return Object.entries(values).map(([key, value]) => ({
@@ -25,9 +31,9 @@ export function requestOf(metrics: readonly Metric[], resource: Record<string, s
   };
 }
 
-/** One line per sample: the key, the value and the timestamp. */
-export function linesOf({ batch }: SampleRequest): string[] {
-  return batch.hosts.flatMap((host) =>
+/** One line per sample, and per cell of a histogram: the key, the value and the timestamp. */
+export function linesOf({ batch, histograms }: SampleRequest): string[] {
+  return [...batch.hosts, ...(histograms?.batch.hosts ?? [])].flatMap((host) =>
     host.keys.map((key, i) => `${key} ${host.isStaleAt(i) ? 'stale' : host.values[i]} ${host.timesMs[i]}`),
   );
 }
@@ -70,6 +76,8 @@ const SCALARS: Record<Scalar, readonly [WireType, (writer: BinaryWriter, value: 
   bytes: [WireType.LengthDelimited, (writer, value: string) => writer.bytes(Buffer.from(value, 'base64'))],
   bool: [WireType.Varint, (writer, value) => writer.bool(value)],
   uint32: [WireType.Varint, (writer, value) => writer.uint32(value)],
+  sint32: [WireType.Varint, (writer, value) => writer.sint32(value)],
+  uint64: [WireType.Varint, (writer, value) => writer.uint64(value)],
   temporality: [WireType.Varint, (writer, value) => writer.int32(value)],
   int64: [WireType.Varint, (writer, value) => writer.int64(value)],
   double: [WireType.Bit64, (writer, value) => writer.double(value)],

@@ -12,16 +12,22 @@ export interface ExportResponse {
   };
 }
 
+const FINALISE = 'upgrade all brokers and run ringwatch finalise';
 /** Exemplars are omitted: their data points are stored, and senders log every partial success. */
 const EXPLANATIONS = [
-  ['native_histogram', 'data points of exponential histograms (use explicit buckets)'],
-  ['delta', 'data points with delta temporality (export cumulative temporality)'],
+  ['native_histogram', `data points of exponential histograms (${FINALISE})`],
+  ['delta', `data points with delta temporality (${FINALISE})`],
 ] as const;
 
-interface Stored {
+interface Outcome {
   readonly written: number;
   readonly refused: number;
   readonly firstFault?: Fault | undefined;
+}
+
+/** The outcome of the floats, and that of the exponential histograms. */
+export interface Stored extends Outcome {
+  readonly histograms?: Outcome | undefined;
 }
 
 /**
@@ -30,13 +36,14 @@ interface Stored {
  */
 export function responseOf(
   { unsupported, countRefusedPoints }: Pick<TranslatedRequest, 'unsupported' | 'countRefusedPoints'>,
-  { written, refused, firstFault }: Stored,
+  stored: Stored,
   warning?: string,
 ): ExportResponse {
+  const { written, refused, firstFault } = sumOutcomes(stored);
   const problems: string[] = [];
   if (firstFault !== undefined)
     problems.push(`${firstFault.detail} (samples stored: ${written}, refused: ${refused})`);
-  let rejected = countRefusedPoints();
+  let rejected = countRefusedPoints(stored.histograms);
   for (const [kind, explanation] of EXPLANATIONS) {
     const count = unsupported[kind] ?? 0;
     if (count > 0) problems.push(`unsupported ${explanation}: ${count}`);
@@ -52,11 +59,20 @@ export function responseOf(
 /** Adds the fields with which release 0eb16cb described refused samples. Only the JSON encoding has them. */
 export function withRefusalFields(
   response: ExportResponse,
-  { firstFault }: Stored,
+  stored: Stored,
 ): ExportResponse & Partial<Pick<Fault, 'code' | 'reason' | 'detail'>> {
+  const { firstFault } = sumOutcomes(stored);
   if (firstFault === undefined || response.partialSuccess === undefined) return response;
   const { code, reason, detail } = toRefusal(firstFault, response.partialSuccess.errorMessage);
   return { ...response, code, reason, detail };
+}
+
+export function sumOutcomes({ written, refused, firstFault, histograms }: Stored): Outcome {
+  return {
+    written: written + (histograms?.written ?? 0),
+    refused: refused + (histograms?.refused ?? 0),
+    firstFault: firstFault ?? histograms?.firstFault,
+  };
 }
 
 function toRefusal({ code, reason }: Fault, detail: string): Fault {

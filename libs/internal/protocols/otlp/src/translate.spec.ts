@@ -1,11 +1,10 @@
 import { Fault } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import type { DataPoint, Metric } from './messages.ts';
-import { attributesOf, linesOf, requestOf } from './requests.suite.ts';
+import { attributesOf, CUMULATIVE, DELTA, linesOf, requestOf } from './requests.suite.ts';
 import { encodeResponse, responseOf } from './response.ts';
 import { translate } from './translate.ts';
 
-const [DELTA, CUMULATIVE] = [1, 2];
 const STORED = { written: 1, refused: 0 };
 const timeUnixNano = 7_999_999n;
 const gauge = (name: string, ...points: DataPoint[]): Metric => ({
@@ -99,7 +98,7 @@ test('attributes of every type become labels, and colliding names share one', ()
   ]);
 });
 
-test('unsupported data is counted and reported, and the rest is kept', () => {
+test('before cluster version 11, unsupported data is counted and reported, and the rest is kept', () => {
   const request = translate(
     requestOf([
       { name: 'e', exponentialHistogram: { dataPoints: [{}, {}] } },
@@ -111,7 +110,7 @@ test('unsupported data is counted and reported, and the rest is kept', () => {
   expect(request.unsupported).toEqual({ native_histogram: 2, delta: 1, exemplar: 4 });
   expect(responseOf(request, STORED).partialSuccess).toEqual({
     rejectedDataPoints: '3',
-    errorMessage: expect.stringMatching(/exponential.*: 2; .*delta.*: 1$/) as unknown,
+    errorMessage: expect.stringMatching(/exponential.*finalise\): 2; .*delta.*finalise\): 1$/) as unknown,
   });
 });
 

@@ -9,13 +9,19 @@ import {
   type SampleRequest,
   type UnsupportedKind,
 } from '@ringwatch/samples';
+import type { HistogramLimits } from '@ringwatch/samples/internal';
 import {
+  exportLabel,
   labelsOf,
+  markTemporality,
   RESERVED_LABELS,
   resourceLabelsOf,
   type LabelMap,
   type ResourceLabels,
 } from './attributes.ts';
+import { FloatDeltas } from './delta-sums.ts';
+import { findExponentialProblem } from './exponential-point.ts';
+import { ExponentialSamples } from './exponential-samples.ts';
 import {
   DATA_KINDS,
   TEMPORALITIES,
@@ -27,8 +33,19 @@ import {
   type ResourceMetrics,
 } from './messages.ts';
 import { metricNameOf, unitNameOf } from './names.ts';
-import { hasValue, samplesOf } from './point-samples.ts';
+import {
+  BOUND_LABELS,
+  hasValue,
+  samplesOf,
+  toMs,
+  toTotal,
+  toZeroPoint,
+  type Family,
+  type PointSeries,
+  type Total,
+} from './point-samples.ts';
 import { RefusedPoints } from './refused-points.ts';
+import type { RequestZeros } from './start-zeros.ts';
 
 /** The flag of a data point that marks the end of its series. */
 const NO_RECORDED_VALUE = 1;
@@ -36,17 +53,39 @@ const TARGET_INFO: MetricMetadata = { name: 'target_info', type: 'gauge', help: 
 /** Half of PromQL's lookback, so that a join finds `target_info` wherever it finds a data point. */
 const TARGET_INFO_INTERVAL_MS = 150_000;
 const NAME_PREVIEW_CHARS = 100;
+const METRIC_TYPES: Partial<Record<DataKind, string>> = { sum: 'gauge', exponentialHistogram: 'histogram' };
 
 export interface TranslatedResource extends ResourceLabels {
-  /** The key of the first series of each data point. */
+  /** The key of the first series of each data point that is not a delta. */
   readonly keys: string[];
 }
 
 export interface TranslatedRequest extends SampleRequest {
-  /** The resources that have samples. */
+  /** The resources that have samples other than deltas. */
   readonly resources: readonly TranslatedResource[];
-  /** Counts the invalid data points, and the data points that the write has refused. */
-  readonly countRefusedPoints: () => number;
+  /** The cumulative data points that have a start time. */
+  readonly totals: readonly Total[];
+  /** Names the first attribute that was lost, and the remedy. */
+  readonly warning: string | undefined;
+  /**
+   * Counts the invalid data points, and the data points that the write has refused.
+   * @param histograms the outcome of the request's exponential histograms.
+   */
+  readonly countRefusedPoints: (histograms?: {
+    readonly written: number;
+    readonly refused: number;
+  }) => number;
+}
+
+/** The defaults are those of a cluster below version 11. */
+export interface TranslateOptions {
+  /** Without them, exponential histograms are unsupported. */
+  readonly histogramLimits?: HistogramLimits | undefined;
+  readonly hasDeltas?: boolean;
+  /** What happens to an attribute whose label is set otherwise. By default it is lost without a warning. */
+  readonly replacedAttributes?: 'warn' | 'keep' | undefined;
+  /** Without it, no sample is added at a start time. */
+  readonly zeros?: RequestZeros | undefined;
 }
 
 /**
@@ -56,19 +95,26 @@ export interface TranslatedRequest extends SampleRequest {
 export function translate(
   { resourceMetrics = [] }: ExportRequest,
   promotedKeys: readonly string[] = [],
+  options: TranslateOptions = {},
 ): TranslatedRequest {
-  const translation = new Translation(new Set(promotedKeys));
+  const translation = new Translation(new Set(promotedKeys), options);
   for (const resource of resourceMetrics) translation.addResource(resource);
-  const { batch, metadata, invalid, unsupported, unsupportedMetrics, refused } = translation;
+  const { batch, metadata, invalid, unsupported, unsupportedMetrics, refused, exponential } = translation;
   return {
     batch,
+    histograms: exponential?.finish(),
     resources: translation.resources,
+    totals: translation.totals,
+    warning: translation.warning,
     metadata: [...metadata.values()],
     invalid,
     unsupported,
     unsupportedMetrics,
     onRefused: (hostId, position, count) => refused.refuse(hostId, position, count),
-    countRefusedPoints: () => refused.count + (invalid?.count ?? 0),
+    countRefusedPoints: (histograms) => {
+      const refusedHistograms = histograms && exponential?.countRefusedPoints(histograms);
+      return refused.count + (invalid?.count ?? 0) + (refusedHistograms ?? 0);
+    },
   };
 }
 
@@ -85,9 +131,19 @@ class Translation {
   invalid: { count: number; readonly first: Fault; readonly arrival: number } | undefined;
   readonly refused = new RefusedPoints();
   readonly resources: Resource[] = [];
+  readonly totals: Total[] = [];
+  readonly exponential: ExponentialSamples | undefined;
+  warning: string | undefined;
   readonly #budget = new RequestBudget();
+  readonly #zeroBudget = new RequestBudget();
+  readonly #deltas = new FloatDeltas();
 
-  constructor(private readonly promotedKeys: ReadonlySet<string>) {}
+  constructor(
+    private readonly promotedKeys: ReadonlySet<string>,
+    private readonly options: TranslateOptions,
+  ) {
+    this.exponential = options.histogramLimits && new ExponentialSamples(options.histogramLimits);
+  }
 
   addResource({ resource: { attributes = [] } = {}, scopeMetrics = [] }: ResourceMetrics): void {
     const labels = resourceLabelsOf(attributes, this.promotedKeys);
@@ -105,39 +161,99 @@ class Translation {
     const { dataPoints = [], aggregationTemporality = 0 } = data;
     if (kind === undefined || dataPoints.length === 0) return;
     const { name: original = '' } = metric;
-    if (kind === 'exponentialHistogram') return this.#skip('native_histogram', original, dataPoints.length);
+    if (kind === 'exponentialHistogram' && this.exponential === undefined)
+      return this.#skip('native_histogram', original, dataPoints.length);
     const temporality = TEMPORALITIES[aggregationTemporality];
-    if (temporality === 'DELTA') return this.#skip('delta', original, dataPoints.length);
+    const isDelta = temporality === 'DELTA';
+    if (isDelta && !this.options.hasDeltas) return this.#skip('delta', original, dataPoints.length);
     const metadata = metadataOf(metric, kind, data);
-    if (metadata.name === '')
+    const { name, type } = metadata;
+    if (name === '')
       return this.#reject(original, dataPoints.length, 'its name has no ASCII letter or digit; rename it');
-    if ((kind === 'sum' || kind === 'histogram') && temporality !== 'CUMULATIVE')
+    if (kind !== 'gauge' && kind !== 'summary' && !isDelta && temporality !== 'CUMULATIVE')
       return this.#reject(
         original,
         dataPoints.length,
         'it has no valid aggregation temporality; send cumulative',
       );
-    this.metadata.set(metadata.name, metadata);
-    for (const point of dataPoints) this.#addPoint(metadata.name, kind, point, resource);
+    this.metadata.set(name, metadata);
+    const family = { name, kind, isDelta, isCounting: !isDelta && type !== 'gauge' };
+    for (const point of dataPoints) this.#addPoint(family, point, resource);
   }
 
-  #addPoint(name: string, kind: DataKind, point: DataPoint, resource: Resource): void {
+  #addPoint(family: Family, point: DataPoint, resource: Resource): void {
+    const { name, kind, isDelta } = family;
     const labels = labelsOf(point.attributes ?? []);
+    this.#handleReplacedLabels(family, labels, resource);
     if (!this.#identify(name, labels, resource)) return;
     const isStale = ((point.flags ?? 0) & NO_RECORDED_VALUE) !== 0;
-    if (!isStale && !hasValue(kind, point)) return this.#reject(name, 1, 'a data point has no value');
+    const problem = isStale ? undefined : findProblem(kind, point);
+    if (problem !== undefined) return this.#reject(name, 1, problem);
     for (const [label, value] of resource.promoted) if (!labels.get(label)) labels.set(label, value);
+    if (this.options.hasDeltas) markTemporality(labels, isDelta);
     this.#skip('exemplar', name, point.exemplars?.length ?? 0);
-    const timeMs = Number((point.timeUnixNano ?? 0n) / 1_000_000n);
-    const host = this.batch.of(hostOfSeries((label) => labels.get(label)));
-    const from = host.size;
-    for (const { key, value } of samplesOf(name, labels, kind, point)) {
-      this.#budget.charge(1, key.length);
-      if (host.size === from) resource.keys.push(key);
-      host.add(key, timeMs, value, isStale);
-    }
-    this.refused.addPoint(host, from);
+    const timeMs = toMs(point.timeUnixNano);
     resource.timesMs.add(timeMs);
+    const hostId = hostOfSeries((label) => labels.get(label));
+    const key = formatSeriesKey(name, Object.fromEntries(labels));
+    const series = { family, labels, hostId, key };
+    if (family.isCounting && !isStale) this.#addZero(series, point);
+    const firstKey = this.#addSamples(series, point, timeMs, isStale);
+    // Deltas add up, so several resources or processes may write one series.
+    if (isDelta) return;
+    resource.keys.push(firstKey);
+    if (kind !== 'gauge' && !isStale && point.startTimeUnixNano) this.totals.push(toTotal(series, point));
+  }
+
+  /** @returns the key of the first sample. */
+  #addSamples(series: PointSeries, point: DataPoint, timeMs: number, isStale: boolean): string {
+    const { family, hostId } = series;
+    if (family.kind === 'exponentialHistogram') {
+      this.exponential?.addPoint(
+        { hostId, key: series.key, timeMs },
+        isStale ? undefined : point,
+        family.isDelta,
+      );
+      return series.key;
+    }
+    const host = this.batch.of(hostId);
+    const from = host.size;
+    let position = from;
+    for (const { key, value } of samplesOf(series, point)) {
+      this.#budget.charge(1, key.length);
+      if (family.isDelta) position = this.#deltas.add(host, key, timeMs, value, isStale);
+      else host.add(key, timeMs, value, isStale);
+    }
+    if (host.size > from) this.refused.addPoint(host, from);
+    else this.refused.addMergedPoint(host, position);
+    return host.keys[from] ?? series.key;
+  }
+
+  /** Zeros have their own budget, so that they do not make a request too large. */
+  #addZero(series: PointSeries, point: DataPoint): void {
+    const { zeros } = this.options;
+    if (zeros === undefined) return;
+    const { family, hostId } = series;
+    const startMs = toMs(point.startTimeUnixNano);
+    if (!zeros.isDue(hostId, series.key, startMs, toMs(point.timeUnixNano))) return;
+    if (family.kind === 'exponentialHistogram')
+      return this.exponential?.addZero({ hostId, key: series.key, timeMs: startMs });
+    const host = this.batch.of(hostId);
+    for (const { key } of samplesOf(series, toZeroPoint(point))) {
+      this.#zeroBudget.charge(1, key.length);
+      host.add(key, startMs, 0);
+    }
+  }
+
+  /** Keeps the attributes that a label of the resource or of a bucket replaces, or reports the first. */
+  #handleReplacedLabels({ name, kind }: Family, labels: LabelMap, { identity }: Resource): void {
+    const { replacedAttributes } = this.options;
+    if (replacedAttributes === undefined) return;
+    for (const label of [...identity.keys(), BOUND_LABELS[kind]]) {
+      if (label === undefined || !labels.get(label)) continue;
+      if (replacedAttributes === 'keep') exportLabel(labels, label);
+      else if (labels.get(label) !== identity.get(label)) this.warning ??= describeLoss(name, label);
+    }
   }
 
   #addTargetInfo(resource: Resource): void {
@@ -183,10 +299,24 @@ class Translation {
   }
 }
 
+function findProblem(kind: DataKind, point: DataPoint): string | undefined {
+  if (kind === 'exponentialHistogram') return findExponentialProblem(point);
+  return hasValue(kind, point) ? undefined : 'a data point has no value';
+}
+
+function describeLoss(metric: string, label: string): string {
+  return (
+    `the attribute "${label}" of ${metric.slice(0, NAME_PREVIEW_CHARS)} is replaced by the label of that ` +
+    'name, so series that differ only in it are merged; rename the attribute, or keep it as ' +
+    `exported_${label} (ringwatch config set brokers/settings otlpKeepReplacedAttributes=true)`
+  );
+}
+
+/** Metadata belongs to a name, which both temporalities share, so a delta has the type of its total. */
 function metadataOf(metric: Metric, kind: DataKind, { isMonotonic = false }: MetricData): MetricMetadata {
   const { name = '', unit = '', description: help = '' } = metric;
   const isCounter = kind === 'sum' && isMonotonic;
   const suffix = isCounter ? 'total' : kind === 'gauge' && unit === '1' ? 'ratio' : undefined;
-  const type = isCounter ? 'counter' : kind === 'sum' ? 'gauge' : kind;
+  const type = isCounter ? 'counter' : (METRIC_TYPES[kind] ?? kind);
   return { name: metricNameOf(name, unit, suffix), type, help, unit: unitNameOf(unit) };
 }

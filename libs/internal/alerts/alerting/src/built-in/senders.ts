@@ -68,9 +68,9 @@ export const SENDERS: readonly Definition[] = [
     severity: 'warning',
     summary: `Distinct OTLP resources of ${SENDER} write the same series, such as {{ $labels.metric }}`,
     description:
-      "Their values are mixed or lost. The responses and the broker's log name the attributes that differ. " +
-      'Add one of them to promoteResourceAttributes in brokers/settings, or give each resource its own ' +
-      'service.instance.id.',
+      'Their values are mixed or lost. Give each process its own service.instance.id. If the responses and ' +
+      "the broker's log name attributes that differ, you can instead add one of them to " +
+      'promoteResourceAttributes in brokers/settings.',
   },
   {
     // A single rejection does not fire: its sender got the error, and may be a person who tries the API.

@@ -68,6 +68,7 @@ export class SettingsHolder {
   #haPairs: BrokerSettings['haPairs'];
   #dropSeries: readonly string[] | undefined;
   #promoteResourceAttributes: readonly string[] | undefined;
+  #otlpOptions = { countsFromStart: false, keepsAttributes: false };
   #histogramLimits = DEFAULT_HISTOGRAM_LIMITS;
   readonly #listeners: (() => void)[] = [];
 
@@ -114,6 +115,11 @@ export class SettingsHolder {
 
   get promoteResourceAttributes(): readonly string[] | undefined {
     return this.#promoteResourceAttributes;
+  }
+
+  /** @internal */
+  get otlpOptions(): { readonly countsFromStart: boolean; readonly keepsAttributes: boolean } {
+    return this.#otlpOptions;
   }
 
   /** @internal Returns undefined if a cluster of this version does not store native histograms. */
@@ -286,6 +292,10 @@ export class SettingsHolder {
     this.#haPairs = document.haPairs;
     this.#dropSeries = document.dropSeries;
     this.#promoteResourceAttributes = document.promoteResourceAttributes;
+    this.#otlpOptions = {
+      countsFromStart: document.otlpCountFromStartTime ?? false,
+      keepsAttributes: document.otlpKeepReplacedAttributes ?? false,
+    };
     this.#histogramLimits = {
       schemaMax: document.histogramSchemaMax ?? DEFAULT_HISTOGRAM_LIMITS.schemaMax,
       bucketsMax: document.histogramBucketsMax ?? DEFAULT_HISTOGRAM_LIMITS.bucketsMax,

@@ -1,0 +1,66 @@
+/** Connects the OTLP receiver to the broker's settings and to its read path. */
+import type { ControlGroup } from '@ringwatch/cluster-node';
+import { QueryRequest } from '@ringwatch/contracts';
+import { Fault, type Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { OtlpReceiver, type SeriesRange } from '@ringwatch/otlp/internal';
+import type { QueryThread } from '@ringwatch/query';
+import type { SampleLine } from '@ringwatch/samples';
+import type { SettingsHolder } from '../settings.ts';
+import type { IngestFeatures } from './ingest-features.ts';
+
+/** A response waits for the read. */
+const READ_TIMEOUT_MS = 1_000;
+/** A request may wait this long for a rate limit and in the queue, before its timestamps are checked. */
+const WRITE_DELAY_MS = 15_000;
+
+interface OtlpParts {
+  readonly control: ControlGroup;
+  readonly settings: SettingsHolder;
+  readonly readPath: { readonly thread: QueryThread };
+  readonly clock: Clock;
+}
+
+export function createOtlpReceiver(parts: OtlpParts, features: IngestFeatures): OtlpReceiver {
+  const { control, settings, readPath, clock } = parts;
+  return new OtlpReceiver({
+    clock,
+    settings: () => ({
+      promotedKeys: settings.promoteResourceAttributes,
+      histogramLimits: features.histogramLimits,
+      hasDeltas: features.hasDeltas,
+      options: hasFeature(control.state.clusterVersion, 'otlpOptions') ? settings.otlpOptions : undefined,
+    }),
+    acceptsTime: (hostId, timeMs) => {
+      const { pastMaxMs, futureMaxMs } = settings.current.limits;
+      const ageMs = clock.nowMs() - timeMs;
+      const checkedAgeMs = ageMs + WRITE_DELAY_MS;
+      if (-ageMs > futureMaxMs || checkedAgeMs > pastMaxMs) return false;
+      return checkedAgeMs <= settings.keptMsMin || checkedAgeMs <= settings.keptMsOf(hostId);
+    },
+    // A single broker receives all processes itself.
+    readValues: async (range) => (control.state.members.size > 1 ? readValues(readPath.thread, range) : []),
+  });
+}
+
+async function readValues(thread: QueryThread, range: SeriesRange): Promise<number[]> {
+  const { hostId, key, afterMs, untilMs } = range;
+  const request: QueryRequest = {
+    ...QueryRequest.decode(Buffer.alloc(0)),
+    kind: 'samples',
+    name: hostId,
+    selectors: [key],
+    startMs: afterMs + 1,
+    endMs: untilMs,
+  };
+  try {
+    const { data } = await thread.run('prometheus', request, AbortSignal.timeout(READ_TIMEOUT_MS));
+    const lines = JSON.parse(Buffer.concat(data).toString()) as SampleLine[];
+    const values = lines.flatMap((line) => (line.series === key ? line.values : []));
+    return values.filter((value) => typeof value === 'number');
+  } catch (error) {
+    // The samples are stored, so a failed check must not fail their request.
+    if (error instanceof Fault) return [];
+    throw error;
+  }
+}
