@@ -4,7 +4,7 @@ import { runScript } from './run-script.ts';
 const LOAD = `load 1m
   load{host="a"} 1+1x9
   load{host="b"} 10 _ 30 stale
-  latency {{count:1}}x3
+  latency {{count:1 buckets:[1]}}x3
 `;
 const statusOf = async (script: string) =>
   (await runScript(LOAD + script)).map(({ status }) => status).join();
@@ -20,7 +20,11 @@ test.each([
   ['failed', 'eval instant at 2m quantile(2, load)\n expect no_warn\n {} +Inf'],
   ['failed', 'eval instant at 2m sort_desc(load)\n expect ordered\n load{host="a"} 3\n load{host="b"} 30'],
   ['failed', 'eval instant at 2m no_such_function(load)'],
-  ['skipped', 'eval instant at 2m histogram_count(latency)\n {} 1'],
+  ['passed', 'eval instant at 2m latency\n latency {{count:1 buckets:[1 0]}}'],
+  ['failed', 'eval instant at 2m latency\n latency 1'],
+  ['failed', 'eval instant at 2m latency\n latency {{count:1 offset:1 buckets:[1]}}'],
+  ['failed', 'eval instant at 2m latency\n latency {{count:1 sum:1 buckets:[1]}}'],
+  ['failed', 'eval instant at 2m latency\n latency {{count:1 buckets:[1] counter_reset_hint:gauge}}'],
   ['skipped', 'eval instant at 2m limitk(1, load)\n load{host="a"} 3'],
 ])('the runner reports %s for %j', async (status, script) => {
   expect(await statusOf(script)).toBe(status);

@@ -1,6 +1,6 @@
 /**
- * Runs a test script. A case is skipped only when it uses a feature: it reads or expects a native histogram,
- * or it uses experimental syntax, start timestamps, or type and unit labels.
+ * Runs a test script. A case is skipped only when it uses experimental syntax, start timestamps, or type and
+ * unit labels.
  *
  * The scripts assume delayed name removal. Each case also runs in the default mode, unless it depends on that
  * feature, and each instant query also runs as the middle step of a range query.
@@ -17,7 +17,8 @@ import {
   type Series,
 } from '../src/index.ts';
 import { NO_LABELS } from '../src/labels.ts';
-import { EXPERIMENTAL, NATIVE_HISTOGRAMS, ScriptStorage, UnsupportedFeature } from './script-storage.ts';
+import { listFields, type ScriptHistogram } from './histogram-notation.ts';
+import { EXPERIMENTAL, ScriptStorage, UnsupportedFeature, type RoundTrip } from './script-storage.ts';
 import { parseScript, type Eval } from './test-script.ts';
 
 export interface Outcome {
@@ -28,14 +29,17 @@ export interface Outcome {
   readonly detail: string;
 }
 
+type Sample = number | ScriptHistogram;
+
 const TOLERANCE = 1e-6;
 const MINUTE_MS = 60_000;
 
-export async function runScript(text: string): Promise<Outcome[]> {
+/** @param roundTrip is applied to each loaded series. */
+export async function runScript(text: string, roundTrip?: RoundTrip): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
-  let storage = new ScriptStorage();
+  let storage = new ScriptStorage(roundTrip);
   for (const command of parseScript(text)) {
-    if (command.kind === 'clear') storage = new ScriptStorage();
+    if (command.kind === 'clear') storage = new ScriptStorage(roundTrip);
     else if (command.kind === 'load') storage.load(command);
     else outcomes.push({ line: command.line, query: command.query, ...(await runCase(command, storage)) });
   }
@@ -43,8 +47,6 @@ export async function runScript(text: string): Promise<Outcome[]> {
 }
 
 async function runCase(test: Eval, source: ScriptStorage): Promise<Pick<Outcome, 'status' | 'detail'>> {
-  if (test.series.some(({ points }) => points.includes('histogram')))
-    return { status: 'skipped', detail: NATIVE_HISTOGRAMS };
   const run = (delaysNameRemoval: boolean, time = test.time): Promise<QueryResult | Fault> =>
     Promise.resolve()
       .then(() => evaluate(parse(test.query), { source, time, delaysNameRemoval, limits: { stepsMax: 1e6 } }))
@@ -53,8 +55,6 @@ async function runCase(test: Eval, source: ScriptStorage): Promise<Pick<Outcome,
     const [delayed, immediate] = [await run(true), await run(false)];
     if (delayed instanceof Fault && delayed.reason === 'promql_experimental')
       return { status: 'skipped', detail: EXPERIMENTAL };
-    if (delayed instanceof Fault && delayed.reason === 'promql_native_histogram')
-      return { status: 'skipped', detail: NATIVE_HISTOGRAMS };
     const needsDelay =
       test.query.includes('__name__') || (immediate instanceof Fault && immediate.detail === SAME_LABELS);
     const difference =
@@ -80,17 +80,13 @@ async function differenceAsRange(
   if (typeof time !== 'number' || dependsOnRange || !['scalar', 'vector'].includes(typeOf(expression)))
     return undefined;
   const range = { startMs: time - MINUTE_MS, endMs: time + MINUTE_MS, stepMs: MINUTE_MS };
-  // The neighbouring steps may read a native histogram that the case itself does not read.
-  const result = await run(true, range).catch((error: unknown) =>
-    error instanceof UnsupportedFeature ? undefined : Promise.reject(error),
-  );
-  if (result === undefined) return undefined;
+  const result = await run(true, range);
   if (result instanceof Fault) return `as a range query: ${result.detail}`;
-  const middle = seriesOf(result).flatMap(({ labels, timestamps, values }) => {
+  const middle = seriesOf(result).flatMap(({ labels, timestamps, values, histograms }) => {
     const at = timestamps.indexOf(time);
-    return at < 0
-      ? []
-      : [{ labels, timestamps: timestamps.slice(at, at + 1), values: values.slice(at, at + 1) }];
+    if (at < 0) return [];
+    const floats = { labels, timestamps: timestamps.slice(at, at + 1), values: values.slice(at, at + 1) };
+    return [{ ...floats, histograms: histograms?.slice(at, at + 1) }];
   });
   const difference = seriesDifference(test, middle, false);
   return difference && `as a range query: ${difference}`;
@@ -149,24 +145,44 @@ function seriesDifference(
   const expected = series
     .map(({ labels, points }) => ({
       name: formatLabels(labels),
-      samples: points.flatMap((point, i) => (typeof point === 'number' ? [[timeOf(i), point] as const] : [])),
+      samples: points.flatMap((point, i) =>
+        point === undefined || point === 'stale' ? [] : [[timeOf(i), point] as const],
+      ),
     }))
     .filter(({ samples }) => samples.length > 0);
-  const actual = found.map(({ labels, timestamps, values }) => ({
+  const actual = found.map(({ labels, timestamps, values, histograms }) => ({
     name: formatLabels(labels),
-    samples: Array.from(values, (value, i) => [timestamps[i] as number, value] as const),
+    samples: Array.from(values, (value, i) => [timestamps[i] as number, histograms?.[i] ?? value] as const),
   }));
   const isEqual =
     actual.length === expected.length &&
     expected.every(({ name, samples }, position) => {
       const match = isOrdered ? actual[position] : actual.find((candidate) => candidate.name === name);
-      const isSame = ([timeMs, value]: readonly [number, number], i: number): boolean =>
-        match?.samples[i]?.[0] === timeMs && isClose(value, match.samples[i][1]);
+      const isSame = ([timeMs, value]: readonly [number, Sample], i: number): boolean =>
+        match?.samples[i]?.[0] === timeMs && isSampleClose(value, match.samples[i][1]);
       return match?.name === name && match.samples.length === samples.length && samples.every(isSame);
     });
   const show = (list: typeof actual): string =>
-    list.map(({ name, samples }) => `${name} ${samples.join(' ')}`).join('; ');
+    list.map(({ name, samples }) => `${name} ${samples.map(formatSample).join(' ')}`).join('; ');
   return isEqual ? undefined : `expected ${show(expected) || 'nothing'}, got ${show(actual) || 'nothing'}`;
+}
+
+function formatSample([timeMs, sample]: readonly [number, Sample]): string {
+  if (typeof sample === 'number') return `${timeMs},${sample}`;
+  const fields = Array.from(listFields(sample), ([name, value]) => `${name}:${value}`);
+  return `${timeMs},{${fields.join(', ')}, ${sample.resetHint}}`;
+}
+
+function isSampleClose(expected: Sample, actual: Sample): boolean {
+  if (typeof expected === 'number' && typeof actual === 'number') return isClose(expected, actual);
+  if (typeof expected === 'number' || typeof actual === 'number') return false;
+  if (expected.statesHint === true && expected.resetHint !== actual.resetHint) return false;
+  const wanted = listFields(expected);
+  const found = listFields(actual);
+  return (
+    wanted.size === found.size &&
+    [...wanted].every(([name, value]) => found.has(name) && isClose(value, found.get(name) as number))
+  );
 }
 
 function isClose(a: number, b: number): boolean {

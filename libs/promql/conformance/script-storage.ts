@@ -1,67 +1,62 @@
 /**
  * The series that a script has loaded. It notices when a query reads data of a feature that we do not have.
  */
-import { filterLabels, keyOf, withLabels } from '../src/labels.ts';
+import type { Histogram } from '../src/histogram/histogram.ts';
+import { keyOf } from '../src/labels.ts';
 import { MemorySource } from '../src/memory-source.ts';
 import type { Labels, SelectRequest, Series, SeriesSource } from '../src/series-source.ts';
+import { convertClassicHistograms } from './classic-histograms.ts';
 import type { Command } from './test-script.ts';
 
-export const NATIVE_HISTOGRAMS = 'native histograms';
 export const EXPERIMENTAL = 'experimental features';
 
 /** Thrown through the evaluator, to skip the case. */
 export class UnsupportedFeature extends Error {}
 
+/** Returns a series as a store gives it back. */
+export type RoundTrip = (series: Series) => Series;
+
 interface Loaded {
   readonly labels: Labels;
-  readonly samples: Map<number, number | 'stale' | 'histogram'>;
+  readonly samples: Map<number, number | 'stale' | Histogram>;
   hasStartTimes: boolean;
 }
 
 export class ScriptStorage implements SeriesSource {
   readonly #loaded = new Map<string, Loaded>();
-  #floats: MemorySource | undefined;
+  #source: MemorySource | undefined;
+
+  constructor(private readonly roundTrip: RoundTrip = (series) => series) {}
 
   load({ stepMs, series, withNativeHistograms }: Extract<Command, { kind: 'load' }>): void {
-    this.#floats = undefined;
-    for (const { labels, points, isStartTimes } of series) {
+    this.#source = undefined;
+    const converted = withNativeHistograms ? convertClassicHistograms(series) : [];
+    for (const { labels, points, isStartTimes } of [...series, ...converted]) {
       const loaded = this.#seriesOf(labels);
       loaded.hasStartTimes ||= isStartTimes;
-      const native = withNativeHistograms ? this.#nativeOf(labels) : undefined;
-      for (const [i, point] of points.entries()) {
-        if (point === undefined) continue;
-        loaded.samples.set(i * stepMs, point);
-        native?.samples.set(i * stepMs, 'histogram');
-      }
+      for (const [i, point] of points.entries())
+        if (point !== undefined) loaded.samples.set(i * stepMs, point);
     }
   }
 
   async *select(request: SelectRequest): AsyncGenerator<readonly Series[]> {
-    for await (const batch of (this.#floats ??= this.#buildFloats()).select(request)) {
-      for (const { labels } of batch) {
-        const { samples, hasStartTimes } = this.#seriesOf(labels);
-        if (hasStartTimes || '__type__' in labels || '__unit__' in labels)
+    this.#source ??= this.#buildSource();
+    for await (const batch of this.#source.select(request)) {
+      for (const { labels } of batch)
+        if (this.#seriesOf(labels).hasStartTimes || '__type__' in labels || '__unit__' in labels)
           throw new UnsupportedFeature(EXPERIMENTAL);
-        for (const [timeMs, point] of samples)
-          if (point === 'histogram' && timeMs >= request.startMs && timeMs <= request.endMs)
-            throw new UnsupportedFeature(NATIVE_HISTOGRAMS);
-      }
       // Only the requested range, and one series per batch, as a real source may do.
-      for (const series of batch) yield [narrowed(series, request)];
+      for (const series of batch) yield [narrowed(this.roundTrip(series), request)];
     }
   }
 
-  #buildFloats(): MemorySource {
+  #buildSource(): MemorySource {
     const source = new MemorySource();
-    for (const { labels, samples } of this.#loaded.values()) {
-      const floats = [...samples].filter(
-        (sample): sample is [number, number | 'stale'] => sample[1] !== 'histogram',
-      );
+    for (const { labels, samples } of this.#loaded.values())
       source.add(
         labels,
-        floats.sort(([a], [b]) => a - b),
+        [...samples].sort(([a], [b]) => a - b),
       );
-    }
     return source;
   }
 
@@ -70,26 +65,17 @@ export class ScriptStorage implements SeriesSource {
     this.#loaded.set(keyOf(labels), loaded);
     return loaded;
   }
-
-  /** The native histogram that `load_with_nhcb` makes of a classic histogram's series. */
-  #nativeOf(labels: Labels): Loaded | undefined {
-    const name = /^(.*)_(?:bucket|count|sum)$/.exec(labels['__name__'] ?? '')?.[1];
-    return name === undefined
-      ? undefined
-      : this.#seriesOf(
-          withLabels(
-            filterLabels(labels, (label) => label !== 'le'),
-            [['__name__', name]],
-          ),
-        );
-  }
 }
 
+/**
+ * A requested histogram keeps its predecessor. The scripts expect reset hints that Prometheus derives from
+ * the previous sample of a chunk, even if that sample lies outside the range.
+ */
 function narrowed(
-  { labels, timestamps, values, stale }: Series,
+  { labels, timestamps, values, stale, histograms }: Series,
   { startMs, endMs, steps }: SelectRequest,
 ): Series {
-  const isNeeded = (_: number, i: number): boolean => {
+  const isRequested = (i: number): boolean => {
     const timeMs = timestamps[i] as number;
     return (
       timeMs >= startMs &&
@@ -97,10 +83,13 @@ function narrowed(
       (steps === undefined || (endMs - timeMs) % steps.everyMs < steps.widthMs)
     );
   };
+  const isNeeded = (_: unknown, i: number): boolean =>
+    isRequested(i) || (histograms?.[i + 1] !== undefined && isRequested(i + 1));
   return {
     labels,
     timestamps: timestamps.filter(isNeeded),
     values: values.filter(isNeeded),
     stale: stale?.filter(isNeeded),
+    histograms: histograms?.filter(isNeeded),
   };
 }

@@ -3,9 +3,10 @@ import { NO_LABELS, withLabels } from '../src/labels.ts';
 import type { Labels } from '../src/series-source.ts';
 import { IDENTIFIER, LABEL_NAME, Scanner } from '../src/syntax/scanner.ts';
 import { parseDuration, parseSampleValue } from '../src/text.ts';
+import { expandHistograms, type ScriptHistogram } from './histogram-notation.ts';
 
 /** `undefined` is an omitted sample. */
-export type Point = number | 'stale' | 'histogram' | undefined;
+export type Point = number | 'stale' | ScriptHistogram | undefined;
 
 export interface SeriesLine {
   readonly labels: Labels;
@@ -108,11 +109,7 @@ function parseSeries(text: string): SeriesLine {
   const [, metric = '', startTimes, values = ''] = SERIES.exec(text) ?? [];
   const labels = parseLabels(metric);
   if (startTimes !== undefined) return { labels, points: [], isStartTimes: true };
-  const items =
-    values
-      .replaceAll(/\{\{.*?\}\}/g, 'H')
-      .replace(/#.*/, '')
-      .match(/\S+/g) ?? [];
+  const items = values.replace(/#.*/, '').match(/(?:\{\{.*?\}\}|\S)+/g) ?? [];
   return { labels, points: items.flatMap(expand), isStartTimes: false };
 }
 
@@ -131,8 +128,7 @@ function parseLabels(text: string): Labels {
 function expand(item: string): Point[] {
   const times = Number(/x(\d+)$/.exec(item)?.[1] ?? Number.NaN);
   if (item.startsWith('_')) return Array.from({ length: Number.isNaN(times) ? 1 : times }, () => undefined);
-  if (item.startsWith('H'))
-    return Array.from({ length: Number.isNaN(times) ? 1 : times + 1 }, () => 'histogram');
+  if (item.startsWith('{{')) return expandHistograms(item);
   if (item === 'stale') return [item];
   const [, first = item, increment = '0'] = EXPANSION.exec(item) ?? [];
   const [start, step] = [parseSampleValue(first), parseSampleValue(increment)];

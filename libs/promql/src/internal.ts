@@ -5,11 +5,11 @@ export { acceptsAbsent, compileRegex, excludingMatcher, needsRegex } from './mat
 export { withLabels } from './labels.ts';
 export {
   evaluateDistributed,
-  OrderDependent,
   type FragmentResults,
   type RunFragment,
 } from './distributed/evaluate-distributed.ts';
 export { evaluateFragment, type Fragment, type FragmentSink } from './distributed/evaluate-fragment.ts';
+export { OrderDependent } from './distributed/order-dependent.ts';
 export type { FragmentRow } from './distributed/partial-groups.ts';
 export {
   extrapolate,

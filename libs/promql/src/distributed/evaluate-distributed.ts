@@ -7,6 +7,7 @@ import type { Matcher } from '../matcher.ts';
 import { childrenOf, selectorsOf, type Expression, type Selector } from '../syntax/ast.ts';
 import type { Fragment, DistributedOptions } from './evaluate-fragment.ts';
 import { planFragments, type NodePath } from './fragment-plan.ts';
+import { OrderDependent } from './order-dependent.ts';
 import { isMergeable, PartialGroups, type FragmentRow, type MergeableAggregation } from './partial-groups.ts';
 
 /** The results of a fragment over disjoint sets of series, in any order. The evaluator owns the rows. */
@@ -19,9 +20,6 @@ export type RunFragment = (
   fragment: Fragment,
   matchers: readonly Matcher[],
 ) => Promise<FragmentResults | undefined>;
-
-/** An aggregate may depend on the order of its series. The caller must start over with `evaluate`. */
-export class OrderDependent extends Error {}
 
 /** @throws {OrderDependent}, and as `evaluate`. */
 export function evaluateDistributed(
@@ -40,7 +38,7 @@ class DistributedEvaluator extends Evaluator {
     options: DistributedOptions,
     private readonly runFragment: RunFragment,
   ) {
-    super(settingsOf(options));
+    super(settingsOf(options), root);
     this.#fragments = planFragments(root, typeof options.time === 'number');
   }
 
@@ -74,6 +72,7 @@ class DistributedEvaluator extends Evaluator {
         labels,
         values,
         present: details,
+        histograms: undefined,
         dropsName: false,
       }));
       await this.work(rows.length * (SERIES_WORK + grid.count));

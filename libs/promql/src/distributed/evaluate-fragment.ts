@@ -5,6 +5,7 @@ import { SERIES_BYTES, type Grid } from '../engine/evaluation.ts';
 import { Evaluator } from '../engine/evaluator.ts';
 import type { Expression } from '../syntax/ast.ts';
 import { fragmentAt, type NodePath } from './fragment-plan.ts';
+import { OrderDependent } from './order-dependent.ts';
 import { isMergeable, PartialGroups, type FragmentRow } from './partial-groups.ts';
 
 export type DistributedOptions = Omit<EvaluateOptions, 'delaysNameRemoval'>;
@@ -21,7 +22,10 @@ export interface FragmentSink {
   write(row: FragmentRow): Promise<void> | undefined;
 }
 
-/** @throws {Fault} as `evaluate`, and `unimplemented` if the node is not a fragment. */
+/**
+ * @throws {Fault} as `evaluate`, and `unimplemented` if the node is not a fragment.
+ * @throws {OrderDependent} if the result needs the buckets of a native histogram.
+ */
 export async function evaluateFragment(
   root: Expression,
   { path, grid }: Fragment,
@@ -31,7 +35,7 @@ export async function evaluateFragment(
   const node = fragmentAt(root, path);
   if (node === undefined)
     throw new Fault('unimplemented', `cannot evaluate the node [${path.join()}]: it is not a fragment`);
-  const evaluator = new Evaluator(settingsOf(options));
+  const evaluator = new Evaluator(settingsOf(options), root);
   for await (const rows of rowsOf(evaluator, node, grid, sink)) {
     for (const row of rows) {
       const pause = sink.write(row);
@@ -58,6 +62,7 @@ async function* rowsOf(
   }
   let bytes = 0;
   for await (const batch of evaluator.vector(node, grid)) {
+    if (batch.some(({ histograms }) => histograms !== undefined)) throw new OrderDependent();
     bytes += batch.length * (SERIES_BYTES + 9 * grid.count);
     sink.expect(bytes);
     yield batch.map(({ labels, values, present }) => ({ labels, values, details: present }));

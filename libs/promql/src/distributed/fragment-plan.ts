@@ -1,6 +1,7 @@
 /** Finds the fragments of an expression: the subtrees that can be evaluated over disjoint sets of series. */
 import { ordersByValue } from '../engine/evaluate.ts';
 import { mayMixNames } from '../engine/select.ts';
+import { HISTOGRAM_VALUES } from '../functions/histogram-values.ts';
 import { VALUE_FUNCTIONS } from '../functions/value-functions.ts';
 import { WINDOW_FUNCTIONS } from '../functions/window-functions.ts';
 import { childrenOf, selectorsOf, typeOf, type Aggregation, type Expression } from '../syntax/ast.ts';
@@ -60,7 +61,9 @@ function isPerSeries(node: Expression): boolean {
 }
 
 function isPerSeriesFunction(name: string): boolean {
-  return name === 'timestamp' || name in WINDOW_FUNCTIONS || name in VALUE_FUNCTIONS;
+  return (
+    name === 'timestamp' || name in WINDOW_FUNCTIONS || name in VALUE_FUNCTIONS || name in HISTOGRAM_VALUES
+  );
 }
 
 /** A scalar that reads no series. It may depend on the time. */

@@ -1,15 +1,11 @@
 /** The groups of an aggregation whose input arrives in any order, as series or as groups of other brokers. */
-import {
-  SERIES_BYTES,
-  SERIES_WORK,
-  type Evaluation,
-  type Grid,
-  type StepSeries,
-} from '../engine/evaluation.ts';
+import { SERIES_BYTES, SERIES_WORK, type Evaluation, type Grid } from '../engine/evaluation.ts';
+import type { StepSeries } from '../engine/step-series.ts';
 import { ONE_GROUP } from '../engine/reduce.ts';
 import { Grouper } from '../labels.ts';
 import type { Labels } from '../series-source.ts';
 import type { Aggregation, Expression } from '../syntax/ast.ts';
+import { OrderDependent } from './order-dependent.ts';
 import { PartialTotals, type MergeableReduction, type StepColumns } from './partial-totals.ts';
 
 export type MergeableAggregation = Aggregation & { readonly operator: MergeableReduction };
@@ -43,7 +39,10 @@ export class PartialGroups {
     return this.#groups.size * this.#groupBytes;
   }
 
+  /** @throws {OrderDependent} for a native histogram, unless only its presence counts. */
   add(batch: readonly StepSeries[]): Promise<void> | undefined {
+    const readsValues = this.node.operator !== 'count' && this.node.operator !== 'group';
+    if (readsValues && batch.some(({ histograms }) => histograms !== undefined)) throw new OrderDependent();
     for (const series of batch) this.#totalsOf(series.labels).add(series);
     return this.evaluation.work(batch.length * (SERIES_WORK + this.grid.count));
   }

@@ -1,7 +1,7 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { Totals } from '@ringwatch/top-k/internal';
 import { expect, test } from 'vitest';
-import { emptySeries, type StepSeries } from '../engine/evaluation.ts';
+import { emptySeries, type StepSeries } from '../engine/step-series.ts';
 import { REDUCERS } from '../engine/reductions.ts';
 import { NO_LABELS } from '../labels.ts';
 import { PartialTotals, type MergeableReduction } from './partial-totals.ts';
@@ -11,7 +11,13 @@ const SPECIAL = [0, -0, Number.NaN, Infinity, -Infinity, 1.7e308, -1.7e308, 5e-3
 const EXPONENTS = [0, 0, -1, -52, -53, -53, -54, -104, -105, -106, -106, -107, -160];
 
 function seriesOf(value: number): StepSeries {
-  return { labels: NO_LABELS, values: Float64Array.of(value), present: Uint8Array.of(1), dropsName: false };
+  return {
+    labels: NO_LABELS,
+    values: Float64Array.of(value),
+    present: Uint8Array.of(1),
+    histograms: undefined,
+    dropsName: false,
+  };
 }
 
 function atOneBroker(operator: MergeableReduction, values: readonly number[]): number {

@@ -5,7 +5,7 @@
  * bounds per step prove it: see {@link isSumUnique}.
  */
 import { Totals } from '@ringwatch/top-k/internal';
-import type { StepSeries } from '../engine/evaluation.ts';
+import type { StepSeries } from '../engine/step-series.ts';
 import { REDUCERS } from '../engine/reductions.ts';
 import { roundingError } from '../functions/statistics.ts';
 import type { Reduction } from '../syntax/ast.ts';

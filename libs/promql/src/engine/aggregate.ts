@@ -4,18 +4,21 @@ import { EvaluationError } from '../errors.ts';
 import { checkQuantiles } from '../functions/call.ts';
 import { isValidLabelName } from '../functions/label-functions.ts';
 import { quantileOf } from '../functions/statistics.ts';
+import { formatHistogram } from '../histogram/histogram-text.ts';
 import { Grouper, sortByLabels, withLabels } from '../labels.ts';
 import { unwrap, type Aggregation, type Expression, type StringLiteral } from '../syntax/ast.ts';
 import { formatDecimal, formatSampleValue, quote } from '../text.ts';
 import {
   longKeyBytes,
+  onlyFloats,
   SERIES_WORK,
   type Evaluation,
   type Grid,
-  type StepSeries,
   type VectorStream,
 } from './evaluation.ts';
+import { HistogramNotes } from './histogram-notes.ts';
 import { ONE_GROUP, reduce } from './reduce.ts';
+import type { Sample, StepSeries } from './step-series.ts';
 
 export function aggregate(evaluation: Evaluation, node: Aggregation, grid: Grid): VectorStream {
   switch (node.operator) {
@@ -29,6 +32,14 @@ export function aggregate(evaluation: Evaluation, node: Aggregation, grid: Grid)
     default:
       return reduce(evaluation, node, node.operator, grid);
   }
+}
+
+/** Removes the histograms from the input of an aggregation that ranks floats. */
+function ignoreHistograms(evaluation: Evaluation, node: Aggregation, input: VectorStream): VectorStream {
+  const { position } = node.operator === 'quantile' ? node.operand : node;
+  return onlyFloats(input, () =>
+    new HistogramNotes(evaluation, position).ignoredInAggregation(node.operator),
+  );
 }
 
 /** The held series of each group, in the order of their labels, so that ties do not depend on the source. */
@@ -62,7 +73,7 @@ export async function* selectExtremes(
     throw new EvaluationError(`Scalar value ${formatSampleValue(huge)} overflows int64`);
   const order = node.operator === 'topk' ? 'top' : 'bottom';
   const results: StepSeries[] = [];
-  const input = contenders ?? evaluation.vector(node.operand, grid);
+  const input = contenders ?? ignoreHistograms(evaluation, node, evaluation.vector(node.operand, grid));
   for (const group of await collectGroups(evaluation, input, new Grouper(node.grouping ?? ONE_GROUP))) {
     // Winners come first, in the order of the first step at which they win.
     const ordered = new Set<StepSeries>();
@@ -91,7 +102,8 @@ async function* quantiles(evaluation: Evaluation, node: Aggregation, grid: Grid)
   checkQuantiles(evaluation, qs, node.parameter as Expression);
   const grouper = new Grouper(node.grouping ?? ONE_GROUP);
   const results: StepSeries[] = [];
-  for (const group of await collectGroups(evaluation, evaluation.vector(node.operand, grid), grouper)) {
+  const input = ignoreHistograms(evaluation, node, evaluation.vector(node.operand, grid));
+  for (const group of await collectGroups(evaluation, input, grouper)) {
     const labels = grouper.labelsOf((group[0] as StepSeries).labels);
     const result = evaluation.newSeries(
       labels,
@@ -126,13 +138,16 @@ async function* countValues(
   );
   const results = new Map<string, StepSeries>();
   for await (const batch of evaluation.vector(operand, grid)) {
-    for (const { labels, values, present } of batch) {
-      let [result, known] = [undefined as StepSeries | undefined, Number.NaN];
+    for (const { labels, values, present, histograms } of batch) {
+      let result: StepSeries | undefined;
+      let known: Sample = Number.NaN;
       for (let step = 0; step < grid.count; step++) {
         if (present[step] === 0) continue;
-        if (result === undefined || !Object.is(values[step], known)) {
-          known = values[step] as number;
-          const labelled = withLabels(labels, [[label, formatDecimal(known)]]);
+        const sample = histograms?.[step] ?? (values[step] as number);
+        if (result === undefined || !Object.is(sample, known)) {
+          known = sample;
+          const text = typeof sample === 'number' ? formatDecimal(sample) : formatHistogram(sample);
+          const labelled = withLabels(labels, [[label, text]]);
           const key = grouper.keyOf(labelled);
           if (!results.has(key)) evaluation.hold(longKeyBytes(key));
           result = results.get(key) ?? evaluation.newSeries(grouper.labelsOf(labelled), grid);

@@ -2,7 +2,7 @@
 import { EvaluationError } from '../errors.ts';
 import { filterLabels, formatLabels, Grouper, sortByLabels, withLabels, withoutName } from '../labels.ts';
 import type { Labels } from '../series-source.ts';
-import { isComparison, isSetOperator, typeOf, type Binary, type Grouping } from '../syntax/ast.ts';
+import { isComparison, isSetOperator, isTrim, typeOf, type Binary, type Grouping } from '../syntax/ast.ts';
 import {
   isFull,
   SAME_LABELS,
@@ -10,11 +10,12 @@ import {
   SERIES_WORK,
   type Evaluation,
   type Grid,
-  type StepSeries,
   type VectorStream,
 } from './evaluation.ts';
+import { SampleOperator } from './histogram-operators.ts';
 import { OPERATIONS, type FloatOperator } from './operators.ts';
 import { withoutNames } from './select.ts';
+import { sampleAt, type Sample, type StepSeries } from './step-series.ts';
 
 const ALL_LABELS: Grouping = { keeps: false, labels: [] };
 /** In `present` of the "one" side of a join: the step has a value, and a series has matched it. */
@@ -41,16 +42,29 @@ async function* withScalar(evaluation: Evaluation, node: Binary, grid: Grid): Ve
   const isScalarLeft = typeOf(node.left) === 'scalar';
   const [scalarNode, vectorNode] = isScalarLeft ? [node.left, node.right] : [node.right, node.left];
   const scalars = await evaluation.scalar(scalarNode, grid);
-  const [apply, filters] = [OPERATIONS[node.operator as FloatOperator], isFilter(node)];
-  const stream = evaluation.map(evaluation.vector(vectorNode, grid), ({ values, present }) => {
+  const apply = OPERATIONS[node.operator as FloatOperator];
+  const filters = isFilter(node);
+  const trims = isTrim(node.operator);
+  const operator = new SampleOperator(evaluation, node);
+  const changeFloats = ({ values, present }: StepSeries): void => {
     const [lefts, rights] = isScalarLeft ? [scalars, values] : [values, scalars];
     for (let step = 0; step < grid.count; step++) {
       const result = apply(lefts[step] as number, rights[step] as number);
       if (filters) (present[step] as number) &= result;
       else values[step] = result;
     }
-  });
-  yield* filters ? stream : withoutNames(evaluation, stream, vectorNode);
+  };
+  const dropFloats = ({ present }: StepSeries): void => {
+    operator.rejectTypes('float', 'float');
+    present.fill(0);
+  };
+  const changeSample = (sample: Sample, step: number): Sample | undefined => {
+    const scalar = scalars[step] as number;
+    return isScalarLeft ? operator.apply(scalar, sample, sample) : operator.apply(sample, scalar);
+  };
+  const input = evaluation.vector(vectorNode, grid);
+  const stream = evaluation.map(input, trims ? dropFloats : changeFloats, changeSample);
+  yield* filters || trims ? stream : withoutNames(evaluation, stream, vectorNode);
 }
 
 /** The steps at which each match group has a series. */
@@ -109,6 +123,7 @@ async function* intersect(evaluation: Evaluation, node: Binary, grid: Grid): Vec
 /** Holds the "one" side in memory, and streams the "many" side past it. Results may have equal labels. */
 async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorStream {
   const isManyRight = node.group?.side === 'right';
+  const trims = isTrim(node.operator);
   const grouper = new Grouper(node.matching ?? ALL_LABELS);
   const ones = await evaluation.collect(evaluation.vector(isManyRight ? node.left : node.right, grid));
   const groups = new Map<string, StepSeries[]>();
@@ -136,7 +151,11 @@ async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorSt
         const result =
           group.length === 1 ? many : { ...many, values: many.values.slice(), present: many.present.slice() };
         result.labels = resultLabels(node, grouper, many.labels, one.labels);
-        combine(evaluation, node, result, one);
+        result.dropsName &&= isFilter(node) || trims;
+        if (node.returnsBool) evaluation.dropName(result);
+        const hasOnlyFloats = many.histograms === undefined && one.histograms === undefined;
+        if (hasOnlyFloats && !trims) combineFloats(node, result, one);
+        else await combineSamples(evaluation, node, result, one);
         if (result.present.includes(1)) results.push(result);
         if (isFull(results)) {
           yield results;
@@ -184,14 +203,12 @@ function checkUnique(node: Binary, grouper: Grouper, group: readonly StepSeries[
 }
 
 /** Replaces the values of `many` with the results. */
-function combine(evaluation: Evaluation, node: Binary, many: StepSeries, one: StepSeries): void {
+function combineFloats(node: Binary, many: StepSeries, one: StepSeries): void {
   const apply = OPERATIONS[node.operator as FloatOperator];
   const filters = isFilter(node);
   const { values, present } = many;
   const lefts = node.group?.side === 'right' ? one.values : values;
   const rights = node.group?.side === 'right' ? values : one.values;
-  many.dropsName &&= filters;
-  if (node.returnsBool) evaluation.dropName(many);
   for (let step = 0; step < values.length; step++) {
     if (one.present[step] === 0) present[step] = 0;
     if (present[step] === 0) continue;
@@ -201,13 +218,30 @@ function combine(evaluation: Evaluation, node: Binary, many: StepSeries, one: St
   }
 }
 
+/** As {@link combineFloats}, for samples of any type. */
+function combineSamples(
+  evaluation: Evaluation,
+  node: Binary,
+  many: StepSeries,
+  one: StepSeries,
+): Promise<void> {
+  const operator = new SampleOperator(evaluation, node);
+  const [lefts, rights] = node.group?.side === 'right' ? [one, many] : [many, one];
+  return evaluation.fill(many, (step) => {
+    const left = sampleAt(lefts, step);
+    const right = sampleAt(rights, step);
+    return left === undefined || right === undefined ? undefined : operator.apply(left, right);
+  });
+}
+
 function resultLabels(
   { operator, matching, group }: Binary,
   grouper: Grouper,
   many: Labels,
   one: Labels,
 ): Labels {
-  const labels = isComparison(operator) ? many : withoutName(many);
+  const keepsName = isComparison(operator) || isTrim(operator);
+  const labels = keepsName ? many : withoutName(many);
   if (group !== undefined)
     return group.labels.length === 0
       ? labels
@@ -217,6 +251,6 @@ function resultLabels(
         );
   if (matching === undefined) return labels;
   // Unlike a grouper, `ignoring` keeps the metric name of a comparison.
-  if (matching.keeps || !isComparison(operator)) return grouper.labelsOf(labels);
+  if (matching.keeps || !keepsName) return grouper.labelsOf(labels);
   return filterLabels(labels, (name) => !matching.labels.includes(name));
 }

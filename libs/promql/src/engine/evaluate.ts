@@ -14,7 +14,8 @@ import {
 import { typeName } from '../syntax/type-check.ts';
 import { SAME_LABELS, SERIES_BYTES, SERIES_WORK, type EvaluationSettings, type Grid } from './evaluation.ts';
 import { Evaluator } from './evaluator.ts';
-import { selectRange, toSamples } from './select.ts';
+import { selectRange, toSamples, withHistograms } from './select.ts';
+import { columnBytes } from './step-series.ts';
 
 export interface EvaluateOptions {
   readonly source: SeriesSource;
@@ -55,7 +56,7 @@ const ORDERING = new Set(['sort', 'sort_desc', 'topk', 'bottomk']);
  *   whatever the source, the signal or the checkpoint throws.
  */
 export async function evaluate(expression: Expression, options: EvaluateOptions): Promise<QueryResult> {
-  return evaluateWith(new Evaluator(settingsOf(options)), expression, options.time);
+  return evaluateWith(new Evaluator(settingsOf(options), expression), expression, options.time);
 }
 
 export async function evaluateWith(
@@ -138,7 +139,11 @@ async function finalSeries(evaluator: Evaluator, expression: Expression, grid: G
   const all: Series[] = [];
   for await (const batch of stream) {
     evaluator.hold(batch.length * (SERIES_BYTES + 16 * grid.count));
-    for (const series of batch) all.push(toSamples(series, grid));
+    for (const series of batch) {
+      const samples = toSamples(series, grid);
+      evaluator.hold(columnBytes(samples.histograms));
+      all.push(samples);
+    }
     await evaluator.work(batch.length * grid.count);
   }
   return all;
@@ -153,18 +158,16 @@ async function samplesIn(
   const { ends, rangeMs, series: batches } = selectRange(evaluator, node, grid);
   const all = new Map<string, Series>();
   for await (const batch of batches) {
-    for (const { labels: named, timestamps, values, dropsName } of batch) {
+    for (const { labels: named, timestamps, values, histograms, dropsName } of batch) {
       const from = timestamps.findIndex((timeMs) => timeMs > ends.startMs - rangeMs);
       const to = timestamps.findLastIndex((timeMs) => timeMs <= ends.startMs) + 1;
       if (from < 0 || from >= to) continue;
       const labels = dropsName === true ? withoutName(named) : named;
       if (all.has(keyOf(labels))) throw new EvaluationError(SAME_LABELS);
-      evaluator.hold(SERIES_BYTES + 16 * (to - from));
-      all.set(keyOf(labels), {
-        labels,
-        timestamps: timestamps.slice(from, to),
-        values: values.slice(from, to),
-      });
+      const floats = { labels, timestamps: timestamps.slice(from, to), values: values.slice(from, to) };
+      const samples = withHistograms(floats, histograms?.slice(from, to));
+      evaluator.hold(SERIES_BYTES + 16 * (to - from) + columnBytes(samples.histograms));
+      all.set(keyOf(labels), samples);
       await evaluator.work(SERIES_WORK + values.length);
     }
   }

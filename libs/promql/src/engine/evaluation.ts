@@ -5,27 +5,28 @@
  * most aggregations are streams, so their memory does not grow with the number of input series.
  */
 import { EvaluationError, LimitError } from '../errors.ts';
+import type { Histogram } from '../histogram/histogram.ts';
 import { keyOf, withoutName } from '../labels.ts';
 import type { Labels, SeriesSource } from '../series-source.ts';
-import type { Duration, Expression, Position, TimeModifiers } from '../syntax/ast.ts';
+import type { Duration, Expression, Position, Selector, TimeModifiers } from '../syntax/ast.ts';
 import { durationSeconds } from '../syntax/durations.ts';
 import { DURATION_SECONDS_MAX } from '../syntax/selectors.ts';
+import {
+  columnBytes,
+  dropHistograms,
+  emptySeries,
+  histogramBytes,
+  sampleAt,
+  workOf,
+  type Sample,
+  type StepSeries,
+} from './step-series.ts';
 
 /** The evaluation times `startMs + i * stepMs`, for i below `count`. */
 export interface Grid {
   readonly startMs: number;
   readonly stepMs: number;
   readonly count: number;
-}
-
-/** A series of an instant vector at every step. Its receiver owns it and may modify it. */
-export interface StepSeries {
-  labels: Labels;
-  readonly values: Float64Array;
-  /** 1 at each step that has a value. */
-  readonly present: Uint8Array;
-  /** With delayed name removal: the metric name is removed from the final result. */
-  dropsName: boolean;
 }
 
 /** Label sets are unique within a stream. */
@@ -69,6 +70,17 @@ export abstract class Evaluation {
   abstract vector(expression: Expression, grid: Grid): VectorStream;
   /** The caller owns the result. */
   abstract scalar(expression: Expression, grid: Grid): Promise<Float64Array>;
+
+  /**
+   * The reset hint of a selected histogram that follows a counter reset. Prometheus knows of the reset, and
+   * warns if it is added to other samples, only where a query uses no buckets.
+   */
+  abstract hintAfterReset(selector: Selector): 'reset' | 'unknown';
+
+  /** Records work that the next call of {@link work} reports. */
+  addWork(amount: number): void {
+    this.#work += amount;
+  }
 
   /** Records work, in samples. Await the result: it may pause the evaluation, and throws after an abort. */
   work(amount: number): Promise<void> | undefined {
@@ -121,7 +133,7 @@ export abstract class Evaluation {
     const all: StepSeries[] = [];
     for await (const batch of stream) {
       for (const series of batch) {
-        this.hold(bytesOf(series));
+        this.retain(series);
         all.push(series);
       }
     }
@@ -132,6 +144,10 @@ export abstract class Evaluation {
   newSeries(labels: Labels, { count }: Grid, dropsName = false): StepSeries {
     this.hold(SERIES_BYTES + count * 9);
     return emptySeries(labels, count, dropsName);
+  }
+
+  retain(series: StepSeries): void {
+    this.hold(bytesOf(series));
   }
 
   release(all: Iterable<StepSeries>): void {
@@ -152,16 +168,63 @@ export abstract class Evaluation {
     if (batch.length > 0) yield batch;
   }
 
-  /** Changes each series of a stream in place. */
-  async *map(stream: VectorStream, change: (series: StepSeries) => void): VectorStream {
+  /**
+   * Replaces each step of a series, which must not be held, with a float, a histogram or nothing. `compute`
+   * is called in the order of the steps, and may read the series at its own step.
+   */
+  async fill(series: StepSeries, compute: (step: number) => Sample | undefined): Promise<void> {
+    const { values, present } = series;
+    let histograms: (Histogram | undefined)[] | undefined;
+    let previous: Histogram | undefined;
+    let heldBytes = 0;
+    for (let step = 0; step < values.length; step++) {
+      const sample = compute(step);
+      present[step] = sample === undefined ? 0 : 1;
+      if (typeof sample === 'number') values[step] = sample;
+      else if (sample !== undefined) {
+        histograms ??= new Array<Histogram | undefined>(values.length).fill(undefined);
+        histograms[step] = sample;
+        values[step] = sample.count;
+        const bytes = histogramBytes(sample, previous);
+        this.hold(bytes);
+        heldBytes += bytes;
+        previous = sample;
+      }
+      const pause = this.work(workOf(series.histograms?.[step]) + workOf(sample));
+      if (pause !== undefined) await pause;
+    }
+    series.histograms = histograms;
+    this.hold(-heldBytes);
+  }
+
+  /**
+   * Changes each series of a stream in place.
+   * @param changeSample replaces `change` for a series that has histograms. Undefined removes the sample.
+   */
+  async *map(
+    stream: VectorStream,
+    change: (series: StepSeries) => void,
+    changeSample?: (sample: Sample, step: number) => Sample | undefined,
+  ): VectorStream {
     for await (const batch of stream) {
       for (const series of batch) {
-        change(series);
+        if (changeSample === undefined || series.histograms === undefined) change(series);
+        else await this.#mapSamples(series, changeSample);
         const pause = this.work(SERIES_WORK + series.values.length);
         if (pause !== undefined) await pause;
       }
       yield batch.filter(({ present }) => present.includes(1));
     }
+  }
+
+  #mapSamples(
+    series: StepSeries,
+    change: (sample: Sample, step: number) => Sample | undefined,
+  ): Promise<void> {
+    return this.fill(series, (step) => {
+      const sample = sampleAt(series, step);
+      return sample === undefined ? undefined : change(sample, step);
+    });
   }
 
   /**
@@ -177,15 +240,12 @@ export abstract class Evaluation {
         const pause = this.work(SERIES_WORK + key.length + (known?.values.length ?? 0));
         if (pause !== undefined) await pause;
         if (known === undefined) this.hold(bytesOf(series) + longKeyBytes(key));
-        byKey.set(key, known === undefined ? series : mergeInto(known, series, conflict));
+        if (known === undefined) byKey.set(key, series);
+        else this.hold(mergeInto(known, series, conflict));
       }
     }
     yield* this.emit(byKey.values());
   }
-}
-
-export function emptySeries(labels: Labels, count: number, dropsName = false): StepSeries {
-  return { labels, values: new Float64Array(count), present: new Uint8Array(count), dropsName };
 }
 
 /** The size of a label set beyond that of stored series. It stays held, because later steps copy it. */
@@ -193,7 +253,19 @@ export function longKeyBytes(key: string): number {
   return key.length > KEY_LENGTH_FREE ? KEY_COPIES * key.length : 0;
 }
 
+/** Removes the histograms of a stream. @param onDropped is called for each batch that had one. */
+export async function* onlyFloats(stream: VectorStream, onDropped?: () => void): VectorStream {
+  for await (const batch of stream) {
+    let hasDropped = false;
+    for (const series of batch) hasDropped = dropHistograms(series) || hasDropped;
+    if (hasDropped) onDropped?.();
+    yield hasDropped ? batch.filter(({ present }) => present.includes(1)) : batch;
+  }
+}
+
+/** A series with histograms is as large as many series of floats, so it ends its batch. */
 export function isFull(batch: readonly StepSeries[]): boolean {
+  if (batch.at(-1)?.histograms !== undefined) return true;
   return batch.length * (SERIES_WORK + (batch[0]?.values.length ?? 0)) >= BATCH_VALUES;
 }
 
@@ -201,16 +273,24 @@ export function lastTimeMs({ startMs, stepMs, count }: Grid): number {
   return startMs + (count - 1) * stepMs;
 }
 
-function bytesOf({ values }: StepSeries): number {
-  return SERIES_BYTES + values.length * 9;
+function bytesOf({ values, histograms }: StepSeries): number {
+  return SERIES_BYTES + values.length * 9 + columnBytes(histograms);
 }
 
-function mergeInto(target: StepSeries, { values, present }: StepSeries, conflict: string): StepSeries {
+/** @returns the bytes by which `target` has grown. */
+function mergeInto(
+  target: StepSeries,
+  { values, present, histograms }: StepSeries,
+  conflict: string,
+): number {
   for (let step = 0; step < values.length; step++) {
     if (present[step] === 0) continue;
     if (target.present[step] === 1) throw new EvaluationError(conflict);
     target.present[step] = 1;
     target.values[step] = values[step] as number;
   }
-  return target;
+  const known = target.histograms;
+  if (known === undefined && histograms === undefined) return 0;
+  target.histograms = Array.from(present, (isAdded, step) => (isAdded === 1 ? histograms : known)?.[step]);
+  return columnBytes(target.histograms) - columnBytes(known);
 }

@@ -1,15 +1,39 @@
 /** Dispatches each node of an expression to the code that evaluates it. */
 import { assert } from '@ringwatch/kernel';
 import { callFunction } from '../functions/call.ts';
-import type { Call, Expression } from '../syntax/ast.ts';
+import { findTotalsSelectors } from '../functions/histogram-values.ts';
+import { scaleHistogram } from '../histogram/arithmetic.ts';
+import type { Call, Expression, Selector } from '../syntax/ast.ts';
 import { aggregate } from './aggregate.ts';
 import { binary } from './binary.ts';
-import { Evaluation, type Grid, type VectorStream } from './evaluation.ts';
+import {
+  Evaluation,
+  onlyFloats,
+  type EvaluationSettings,
+  type Grid,
+  type VectorStream,
+} from './evaluation.ts';
 import { KernelPlan } from './kernel-plan.ts';
 import { OPERATIONS, type FloatOperator } from './operators.ts';
 import { selectInstant, withoutNames } from './select.ts';
+import type { Sample } from './step-series.ts';
 
 export class Evaluator extends Evaluation {
+  #totalsSelectors: ReadonlySet<Selector> | undefined;
+
+  /** @param root the whole expression of the query. */
+  constructor(
+    settings: EvaluationSettings,
+    private readonly root: Expression,
+  ) {
+    super(settings);
+  }
+
+  hintAfterReset(selector: Selector): 'reset' | 'unknown' {
+    this.#totalsSelectors ??= new Set(findTotalsSelectors(this.root));
+    return this.#totalsSelectors.has(selector) ? 'reset' : 'unknown';
+  }
+
   vector(node: Expression, grid: Grid): VectorStream {
     switch (node.kind) {
       case 'selector':
@@ -25,7 +49,7 @@ export class Evaluator extends Evaluation {
       case 'negate':
         return withoutNames(
           this,
-          this.map(this.vector(node.operand, grid), ({ values }) => negate(values)),
+          this.map(this.vector(node.operand, grid), ({ values }) => negate(values), negateSample),
           node,
         );
       default:
@@ -61,10 +85,10 @@ export class Evaluator extends Evaluation {
     const result = new Float64Array(grid.count);
     if (name === 'pi') return result.fill(Math.PI);
     if (name === 'time') return result.map((_, step) => (grid.startMs + step * grid.stepMs) / 1_000);
-    // `scalar`: the value of the only series at each step, or NaN.
+    // `scalar`: the value of the only float at each step, or NaN.
     const counts = new Float64Array(grid.count);
     this.hold(2 * result.byteLength);
-    for await (const batch of this.vector(args[0] as Expression, grid)) {
+    for await (const batch of onlyFloats(this.vector(args[0] as Expression, grid))) {
       for (const { values, present } of batch) {
         for (let step = 0; step < grid.count; step++) {
           if (present[step] === 0) continue;
@@ -76,6 +100,10 @@ export class Evaluator extends Evaluation {
     this.hold(-2 * result.byteLength);
     return result.map((value, step) => (counts[step] === 1 ? value : Number.NaN));
   }
+}
+
+function negateSample(sample: Sample): Sample {
+  return typeof sample === 'number' ? -sample : scaleHistogram(sample, -1);
 }
 
 function negate(values: Float64Array): Float64Array {

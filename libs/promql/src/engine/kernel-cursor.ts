@@ -4,7 +4,8 @@ import type { CounterNameCheck } from '../functions/counter-names.ts';
 import { NO_LABELS } from '../labels.ts';
 import { METRIC_NAME } from '../matcher.ts';
 import type { Labels, Series, SeriesTable } from '../series-source.ts';
-import { emptySeries, SERIES_WORK, WORK_PER_CHECKPOINT, type Grid } from './evaluation.ts';
+import { SERIES_WORK, WORK_PER_CHECKPOINT, type Grid } from './evaluation.ts';
+import { emptySeries } from './step-series.ts';
 import { latestAtSteps, toSamples, withoutMarkers } from './select.ts';
 
 /** Calls a kernel for the next steps of a column. */
@@ -43,11 +44,24 @@ export class KernelCursor {
     this.#input = 0;
   }
 
-  /** Continues for a bounded amount of work, so that the caller can pause. @returns the work done. */
+  /** Returns and skips the next input if it has histograms, which the kernels cannot evaluate. */
+  takeHistogramSeries(): Series | undefined {
+    const input = this.#inputs[this.#input];
+    if (input === undefined || !hasHistograms(input)) return undefined;
+    this.#input++;
+    return input;
+  }
+
+  /**
+   * Continues for a bounded amount of work, so that the caller can pause, or up to a series with histograms.
+   * @returns the work done.
+   */
   advance(run: RunColumn): number {
     let work = 0;
     while (work < WORK_PER_CHECKPOINT && !this.isDone) {
-      this.#table ??= this.#open(this.#inputs[this.#input] as SeriesTable | Series);
+      const input = this.#inputs[this.#input] as SeriesTable | Series;
+      if (hasHistograms(input)) break;
+      this.#table ??= this.#open(input);
       if (this.#column < this.#table.size) work += this.#runColumn(this.#table, run);
       if (this.#column < this.#table.size) continue;
       this.#table = undefined;
@@ -82,6 +96,10 @@ export class KernelCursor {
     this.#tableSpec = { ...spec, rangeMs: 1 };
     return this.#single.hold(toSamples(stepped, instants));
   }
+}
+
+function hasHistograms(input: SeriesTable | Series): input is Series & { histograms: object } {
+  return (input as Partial<Series>).histograms !== undefined;
 }
 
 class SingleSeries implements SeriesTable {

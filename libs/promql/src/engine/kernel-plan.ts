@@ -7,24 +7,22 @@ import {
   type Totals,
 } from '@ringwatch/top-k/internal';
 import { CounterNameCheck } from '../functions/counter-names.ts';
+import { slideOverHistograms } from '../functions/histogram-slider.ts';
 import { WINDOW_FUNCTIONS } from '../functions/window-functions.ts';
 import type { SelectRequest, Series, SeriesTable } from '../series-source.ts';
 import { unwrap, type Expression, type RangeSelector, type Selector } from '../syntax/ast.ts';
-import {
-  emptySeries,
-  isFull,
-  type Evaluation,
-  type Grid,
-  type StepSeries,
-  type VectorStream,
-} from './evaluation.ts';
+import { isFull, type Evaluation, type Grid, type VectorStream } from './evaluation.ts';
+import { emptySeries, type StepSeries } from './step-series.ts';
 import { KernelCursor, type RunColumn } from './kernel-cursor.ts';
-import { instantRequest, selectRequest } from './select.ts';
+import { instantRequest, latestSamplesAtSteps, selectRequest, withoutMarkers } from './select.ts';
 
 export class KernelPlan {
   private readonly request: SelectRequest;
 
   private readonly cursor: KernelCursor;
+
+  /** Evaluates a series that has histograms, in place of the kernels. */
+  private readonly bypass: (series: Series) => Promise<StepSeries>;
 
   private constructor(
     private readonly evaluation: Evaluation,
@@ -43,6 +41,10 @@ export class KernelPlan {
     const counterNames =
       WINDOW_FUNCTIONS[name]?.isForCounters === true ? new CounterNameCheck(evaluation, argument) : undefined;
     this.cursor = new KernelCursor(spec, isInstant ? ends : undefined, counterNames);
+    const call = { name, argument, position: argument.position, grid, ends, rangeMs, counterNames };
+    this.bypass = isInstant
+      ? (series) => latestSamplesAtSteps(evaluation, series, ends, rangeMs, node)
+      : (series) => slideOverHistograms(evaluation, call, withoutMarkers(series));
   }
 
   /** Returns undefined unless `node` is a selector or range function that the kernels can evaluate. */
@@ -69,6 +71,9 @@ export class KernelPlan {
       while (!this.cursor.isDone) {
         const pause = this.evaluation.work(this.cursor.advance(run));
         if (pause !== undefined) await pause;
+        const bypassed = this.cursor.takeHistogramSeries();
+        const stepped = bypassed && (await this.bypass(bypassed));
+        if (stepped?.present.includes(1) === true) batch.push(stepped);
         if (!isFull(batch)) continue;
         yield batch;
         batch = [];
@@ -77,10 +82,14 @@ export class KernelPlan {
     if (batch.length > 0) yield batch;
   }
 
-  /** Adds the result of each series to the totals of its group, without allocating the result. */
+  /**
+   * Adds the result of each series to the totals of its group, without allocating the result.
+   * @param addBypassed receives the result of each series that has histograms.
+   */
   async fold(
     reduction: GroupFunction,
     totalsOf: (table: SeriesTable, column: number) => Totals,
+    addBypassed: (series: StepSeries) => Promise<void>,
   ): Promise<void> {
     const run: RunColumn = (table, column, spec, progress) =>
       table.samples.fold(column, spec, reduction, totalsOf(table, column), progress);
@@ -89,6 +98,8 @@ export class KernelPlan {
       while (!this.cursor.isDone) {
         const pause = this.evaluation.work(this.cursor.advance(run));
         if (pause !== undefined) await pause;
+        const bypassed = this.cursor.takeHistogramSeries();
+        if (bypassed !== undefined) await addBypassed(await this.bypass(bypassed));
       }
     }
   }

@@ -2,7 +2,7 @@
 import type { Totals } from '@ringwatch/top-k/internal';
 import { OVERFLOW_SCALE, roundingError } from '../functions/statistics.ts';
 import type { Reduction } from '../syntax/ast.ts';
-import type { StepSeries } from './evaluation.ts';
+import type { StepSeries } from './step-series.ts';
 
 interface Reducer {
   /** Hot path. */

@@ -1,5 +1,7 @@
 /** Selectors and subqueries: the expressions that produce samples. */
 import { LimitError } from '../errors.ts';
+import { withDerivedHint } from '../histogram/comparison.ts';
+import type { Histogram } from '../histogram/histogram.ts';
 import { acceptedValues, METRIC_NAME } from '../matcher.ts';
 import type { RangeReduction, SelectRequest, Series } from '../series-source.ts';
 import {
@@ -10,15 +12,14 @@ import {
   type Subquery,
 } from '../syntax/ast.ts';
 import {
-  emptySeries,
   isFull,
   lastTimeMs,
   SERIES_WORK,
   type Evaluation,
   type Grid,
-  type StepSeries,
   type VectorStream,
 } from './evaluation.ts';
+import { emptySeries, type HistogramColumn, type StepSeries } from './step-series.ts';
 
 /** A subquery may have this many times the steps of a range query. */
 const SUBQUERY_STEPS_FACTOR = 100;
@@ -50,8 +51,11 @@ export async function* selectInstant(
   let batch: StepSeries[] = [];
   for await (const selected of source.select(request, signal)) {
     for (const series of selected) {
-      const stepped = latestAtSteps(series, times, lookbackMs, picks);
-      if (stepped !== undefined) batch.push(stepped);
+      const stepped =
+        series.histograms === undefined || picks === 'timestamps'
+          ? latestAtSteps(series, times, lookbackMs, picks)
+          : await latestSamplesAtSteps(evaluation, series, times, lookbackMs, node);
+      if (stepped?.present.includes(1) === true) batch.push(stepped);
       const pause = evaluation.work(SERIES_WORK + grid.count + series.values.length);
       if (pause !== undefined) await pause;
       if (!isFull(batch)) continue;
@@ -82,6 +86,36 @@ export function latestAtSteps(
   return result;
 }
 
+/**
+ * As {@link latestAtSteps}, for a series that has histograms.
+ * @param selector the selector of stored samples, which get the reset hint that their predecessor implies.
+ */
+export async function latestSamplesAtSteps(
+  evaluation: Evaluation,
+  { labels, timestamps, values, stale, histograms = [] }: Series,
+  times: Grid,
+  lookbackMs: number,
+  selector?: Selector,
+): Promise<StepSeries> {
+  const result = emptySeries(labels, times.count);
+  const onReset = selector && evaluation.hintAfterReset(selector);
+  let row = -1;
+  let histogram: Histogram | undefined;
+  await evaluation.fill(result, (step) => {
+    const timeMs = times.startMs + step * times.stepMs;
+    const previousRow = row;
+    while (row + 1 < timestamps.length && (timestamps[row + 1] as number) <= timeMs) row++;
+    if (row < 0 || (timestamps[row] as number) <= timeMs - lookbackMs || stale?.[row] === 1) return undefined;
+    if (row !== previousRow) {
+      histogram = histograms[row];
+      if (histogram !== undefined && onReset !== undefined)
+        histogram = withDerivedHint(histograms[row - 1], histogram, onReset);
+    }
+    return histogram ?? values[row];
+  });
+  return result;
+}
+
 /** @param name the function that reduces the ranges. With it, the source may return reduced series. */
 export function selectRange(
   evaluation: Evaluation,
@@ -109,11 +143,37 @@ async function* runSubquery(
 ): AsyncGenerator<RangeSeries[]> {
   if (grid.count === 0) return;
   for await (const batch of evaluation.vector(operand, grid))
-    yield batch.map((series) => ({ ...toSamples(series, grid), dropsName: series.dropsName }));
+    yield batch.map((series) => {
+      series.histograms = series.histograms?.map(withoutResetHint);
+      return { ...toSamples(series, grid), dropsName: series.dropsName };
+    });
+}
+
+/** A hint relates a sample to the stored sample before it, which a subquery may skip or repeat. */
+function withoutResetHint(histogram: Histogram | undefined): Histogram | undefined {
+  const isRelative = histogram?.resetHint === 'reset' || histogram?.resetHint === 'not_reset';
+  return isRelative ? { ...histogram, resetHint: 'unknown' } : histogram;
+}
+
+/** Adds the property `histograms` only if a sample is a histogram. */
+export function withHistograms(series: Series, histograms: HistogramColumn | undefined): Series {
+  return histograms?.some((histogram) => histogram !== undefined) === true
+    ? { ...series, histograms }
+    : series;
 }
 
 /** The steps that have a value, as samples. */
-export function toSamples({ labels, values, present }: StepSeries, { startMs, stepMs }: Grid): Series {
+export function toSamples(series: StepSeries, grid: Grid): Series {
+  const { present, histograms } = series;
+  const floats = toFloatSamples(series, grid);
+  if (histograms === undefined) return floats;
+  return withHistograms(
+    floats,
+    histograms.filter((_, step) => present[step] !== 0),
+  );
+}
+
+function toFloatSamples({ labels, values, present }: StepSeries, { startMs, stepMs }: Grid): Series {
   const timestamps = new Float64Array(values.length);
   let count = 0;
   for (let step = 0; step < values.length; step++) {
@@ -174,8 +234,18 @@ async function* dropMarkers(batches: AsyncIterable<readonly Series[]>): AsyncGen
   for await (const batch of batches) yield batch.map(withoutMarkers);
 }
 
-/** Hot path: every series that has ended has a marker, usually as its last sample. */
 export function withoutMarkers(series: Series): Series {
+  const { stale, histograms } = series;
+  const floats = withoutFloatMarkers(series);
+  if (stale === undefined || histograms === undefined) return floats;
+  return withHistograms(
+    floats,
+    histograms.filter((_, i) => stale[i] !== 1),
+  );
+}
+
+/** Hot path: every series that has ended has a marker, usually as its last sample. */
+function withoutFloatMarkers(series: Series): Series {
   const { labels, timestamps, values, stale } = series;
   if (stale === undefined) return series;
   const first = stale.indexOf(1);

@@ -1,6 +1,7 @@
 /** Evaluates the functions that return an instant vector. */
 import { unreachable } from '@ringwatch/kernel';
-import type { Evaluation, Grid, StepSeries, VectorStream } from '../engine/evaluation.ts';
+import { onlyFloats, type Evaluation, type Grid, type VectorStream } from '../engine/evaluation.ts';
+import { dropHistograms, type StepSeries } from '../engine/step-series.ts';
 import { KernelPlan } from '../engine/kernel-plan.ts';
 import { selectInstant, withoutNames } from '../engine/select.ts';
 import { NO_LABELS, sortByLabels, withLabels } from '../labels.ts';
@@ -8,15 +9,13 @@ import { METRIC_NAME } from '../matcher.ts';
 import type { Labels } from '../series-source.ts';
 import { typeOf, unwrap, type Call, type Expression, type StringLiteral } from '../syntax/ast.ts';
 import { formatSampleValue } from '../text.ts';
-import { bucketFraction, bucketQuantile, repairCounts, type Buckets } from './buckets.ts';
-import { forMetric, overHistograms } from './histograms.ts';
+import { fractionEstimator, quantileEstimator } from './estimators.ts';
+import { HISTOGRAM_VALUES } from './histogram-values.ts';
+import { overHistograms } from './histograms.ts';
 import { labelJoin, labelReplace } from './label-functions.ts';
 import { overWindows } from './over-windows.ts';
 import { VALUE_FUNCTIONS, type ValueFunction } from './value-functions.ts';
 import { WINDOW_FUNCTIONS } from './window-functions.ts';
-
-const MONOTONICITY_HELP =
-  'https://prometheus.io/docs/prometheus/latest/querying/functions/#histogram_quantile';
 
 /** A call with its scalar arguments evaluated. `input` is its vector or range vector argument. */
 interface Invocation {
@@ -44,13 +43,22 @@ function invoke(invocation: Invocation): VectorStream {
   if (windowFunction !== undefined) {
     const stream =
       KernelPlan.of(evaluation, call, grid)?.series() ??
-      overWindows(evaluation, call.name, input, grid, scalars[0]);
+      overWindows(evaluation, call.name, input, grid, scalars[0], call.args[0]?.position);
     return windowFunction.keepsName === true ? stream : nameless(stream);
   }
   if (valueFunction !== undefined)
     return nameless(
       evaluation.map(evaluation.vector(input, grid), (series) =>
         changeValues(series, valueFunction, scalars),
+      ),
+    );
+  const histogramValue = HISTOGRAM_VALUES[call.name];
+  if (histogramValue !== undefined)
+    return nameless(
+      evaluation.map(
+        evaluation.vector(input, grid),
+        ({ present }) => present.fill(0),
+        (sample) => (typeof sample === 'number' ? undefined : histogramValue(sample)),
       ),
     );
   switch (call.name) {
@@ -73,15 +81,9 @@ function invoke(invocation: Invocation): VectorStream {
     case 'label_join':
       return relabel(invocation);
     case 'histogram_quantile':
-      return nameless(
-        overHistograms(evaluation, input, grid, (...at) => histogramQuantile(invocation, ...at)),
-      );
-    case 'histogram_fraction': {
-      const [lower, upper] = scalars as [Float64Array, Float64Array];
-      const fraction = (buckets: Buckets, step: number): number =>
-        bucketFraction(lower[step] as number, upper[step] as number, buckets);
-      return nameless(overHistograms(evaluation, input, grid, fraction));
-    }
+      return nameless(overHistograms(evaluation, input, grid, quantileEstimator(evaluation, input, scalars)));
+    case 'histogram_fraction':
+      return nameless(overHistograms(evaluation, input, grid, fractionEstimator(evaluation, input, scalars)));
   }
   return unreachable(call.name as never);
 }
@@ -107,10 +109,12 @@ export function checkQuantiles(
 }
 
 function changeValues(
-  { values, present }: StepSeries,
+  series: StepSeries,
   change: ValueFunction,
   [first, second]: readonly Float64Array[],
 ): void {
+  const { values, present } = series;
+  dropHistograms(series);
   for (let step = 0; step < values.length; step++) {
     if (present[step] === 0) continue;
     const value = change(values[step] as number, first?.[step], second?.[step]);
@@ -123,7 +127,9 @@ function changeValues(
 function timestamps({ evaluation, grid, input }: Invocation): VectorStream {
   const node = unwrap(input);
   if (node.kind === 'selector') return selectInstant(evaluation, node, grid, 'timestamps');
-  return evaluation.map(evaluation.vector(input, grid), ({ values }) => {
+  return evaluation.map(evaluation.vector(input, grid), (series) => {
+    const { values } = series;
+    series.histograms = undefined;
     for (let step = 0; step < grid.count; step++) values[step] = (grid.startMs + step * grid.stepMs) / 1_000;
   });
 }
@@ -159,7 +165,8 @@ async function* sortByValue({ evaluation, call, grid, input }: Invocation): Vect
       'sorting has no effect in a range query, whose series are ordered by their labels',
       call.position,
     );
-  const all = sortByLabels(await evaluation.collect(evaluation.vector(input, grid)), ({ labels }) => labels);
+  const floats = onlyFloats(evaluation.vector(input, grid));
+  const all = sortByLabels(await evaluation.collect(floats), ({ labels }) => labels);
   const sign = call.name === 'sort' ? 1 : -1;
   yield* evaluation.emit(
     all.sort((a, b) => compareValues(sign * (a.values[0] as number), sign * (b.values[0] as number))),
@@ -183,18 +190,4 @@ function relabel({ evaluation, call, grid, input }: Invocation): VectorStream {
     series.labels = labels;
   });
   return evaluation.merged(changed);
-}
-
-function histogramQuantile(
-  { evaluation, input, scalars }: Invocation,
-  buckets: Buckets,
-  step: number,
-  labels: Labels,
-): number {
-  const q = scalars[0]?.[step] as number;
-  if (q >= 0 && q <= 1 && buckets.bounds.at(-1) === Infinity && repairCounts(buckets)) {
-    const message = 'input to histogram_quantile needed to be fixed for monotonicity';
-    evaluation.annotate('info', `${message} (see ${MONOTONICITY_HELP})${forMetric(labels)}`, input.position);
-  }
-  return bucketQuantile(q, buckets);
 }

@@ -1,29 +1,34 @@
 /** Slides a range over each series of a range vector, and applies a window function at every step. */
 import {
-  emptySeries,
   isFull,
   SERIES_WORK,
   WORK_PER_CHECKPOINT,
   type Evaluation,
   type Grid,
-  type StepSeries,
   type VectorStream,
 } from '../engine/evaluation.ts';
+import { emptySeries, type StepSeries } from '../engine/step-series.ts';
 import { latestAtSteps, selectRange, type RangeSeries } from '../engine/select.ts';
 import { METRIC_NAME } from '../matcher.ts';
-import { unwrap, type Expression, type RangeSelector, type Subquery } from '../syntax/ast.ts';
+import { unwrap, type Expression, type Position, type RangeSelector, type Subquery } from '../syntax/ast.ts';
 import { CounterNameCheck } from './counter-names.ts';
+import { slideOverHistograms } from './histogram-slider.ts';
 import { findResets, WINDOW_FUNCTIONS, type Window, type WindowFunction } from './window-functions.ts';
 
 const NO_RESETS: readonly number[] = [];
 
-/** The results keep their metric names. @param parameter the function's scalar argument at each step. */
+/**
+ * The results keep their metric names.
+ * @param parameter the function's scalar argument at each step.
+ * @param position the position of the function's first argument.
+ */
 export async function* overWindows(
   evaluation: Evaluation,
   name: string,
   argument: Expression,
   grid: Grid,
   parameter?: Float64Array,
+  position: Position = argument.position,
 ): VectorStream {
   const fn = WINDOW_FUNCTIONS[name] as WindowFunction;
   const {
@@ -33,17 +38,21 @@ export async function* overWindows(
   } = selectRange(evaluation, unwrap(argument) as RangeSelector | Subquery, grid, name);
   const slider = new Slider(fn, grid, ends, rangeMs, parameter);
   const counterNames = fn.isForCounters === true ? new CounterNameCheck(evaluation, argument) : undefined;
+  const call = { name, argument, position, grid, ends, rangeMs, parameter, counterNames };
   let batch: StepSeries[] = [];
   for await (const input of batches) {
     for (const series of input) {
-      const result = slider.begin(series);
+      const hasOnlyFloats = series.histograms === undefined;
+      const result = hasOnlyFloats
+        ? slider.begin(series)
+        : await slideOverHistograms(evaluation, call, series);
       for (let work = SERIES_WORK + series.values.length; ; work = 0) {
-        const pause = evaluation.work(work + slider.slide(result));
+        const pause = evaluation.work(hasOnlyFloats ? work + slider.slide(result) : work);
         if (pause !== undefined) await pause;
-        if (slider.isDone) break;
+        if (!hasOnlyFloats || slider.isDone) break;
       }
       if (!result.present.includes(1)) continue;
-      if (!result.dropsName) counterNames?.check(series.labels[METRIC_NAME]);
+      if (hasOnlyFloats && !result.dropsName) counterNames?.check(series.labels[METRIC_NAME]);
       batch.push(result);
       if (!isFull(batch)) continue;
       yield batch;

@@ -61,10 +61,4 @@ export const VALUE_FUNCTIONS: Readonly<Record<string, ValueFunction>> = {
   days_in_month: ofDate(daysInMonth),
   month: ofDate((date) => date.getUTCMonth() + 1),
   year: ofDate((date) => date.getUTCFullYear()),
-  // These functions apply to native histograms, and ignore float samples.
-  histogram_avg: () => undefined,
-  histogram_count: () => undefined,
-  histogram_stddev: () => undefined,
-  histogram_stdvar: () => undefined,
-  histogram_sum: () => undefined,
 };

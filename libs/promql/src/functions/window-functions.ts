@@ -48,15 +48,20 @@ function extrapolatedChange(window: Window, isCounter: boolean, perSeconds: numb
   return extrapolate({ first, firstMs, lastMs, count: to - from, change }, window, isCounter, perSeconds);
 }
 
+type SampledChange = Readonly<Record<'first' | 'firstMs' | 'lastMs' | 'count' | 'change', number>>;
+
 /** Extends the change between the first and the last of `count` samples to their range. */
 export function extrapolate(
-  {
-    first,
-    firstMs,
-    lastMs,
-    count,
-    change,
-  }: Readonly<Record<'first' | 'firstMs' | 'lastMs' | 'count' | 'change', number>>,
+  sampled: SampledChange,
+  range: Pick<Window, 'endMs' | 'rangeMs'>,
+  isCounter: boolean,
+  perSeconds: number,
+): number {
+  return sampled.change * extrapolationFactor(sampled, range, isCounter, perSeconds);
+}
+
+export function extrapolationFactor(
+  { first, firstMs, lastMs, count, change }: SampledChange,
   { endMs, rangeMs }: Pick<Window, 'endMs' | 'rangeMs'>,
   isCounter: boolean,
   perSeconds: number,
@@ -70,7 +75,7 @@ export function extrapolate(
   // A counter is not extrapolated to below zero.
   if (isCounter && change > 0 && first >= 0 && sampled * (first / change) < before)
     before = sampled * (first / change);
-  return change * ((sampled + before + after) / sampled / perSeconds);
+  return (sampled + before + after) / sampled / perSeconds;
 }
 
 export function firstAbove(ascending: ArrayLike<number>, bound: number): number {

@@ -51,7 +51,7 @@ export function align(a: Histogram, b: Histogram): readonly [Histogram, Histogra
 }
 
 /** A threshold inside a non-empty bucket moves outwards, to the end of that bucket. */
-export function widenZeroBucket(histogram: Histogram, threshold: number): Histogram {
+function widenZeroBucket(histogram: Histogram, threshold: number): Histogram {
   const { schema } = histogram;
   let { zeroCount } = histogram;
   let zeroThreshold = threshold;
@@ -70,7 +70,7 @@ export function widenZeroBucket(histogram: Histogram, threshold: number): Histog
 }
 
 /** Merges custom buckets. `bounds` must be a subset of the histogram's bounds. */
-export function keepBounds(histogram: Histogram, bounds: readonly number[]): Histogram {
+function keepBounds(histogram: Histogram, bounds: readonly number[]): Histogram {
   const { positive, customBounds = [] } = histogram;
   const indexes: number[] = [];
   const counts: number[] = [];

@@ -34,7 +34,7 @@ function listMantissas(): readonly (readonly number[])[] {
 /** Returns the upper bound of a positive exponential bucket. */
 export function exponentialBound(index: number, schema: number): number {
   const exponent = schema < 0 ? index * 2 ** -schema : index >> schema;
-  const mantissa = MANTISSAS[schema]?.[index & (2 ** schema - 1)] ?? 1;
+  const mantissa = MANTISSAS[schema]?.[index & ((1 << schema) - 1)] ?? 1;
   // The last finite bucket ends at the largest float, and the next bucket counts infinite observations.
   if (exponent === OVERFLOW_EXPONENT && mantissa === 1) return Number.MAX_VALUE;
   return mantissa * 2 ** exponent;
@@ -42,47 +42,33 @@ export function exponentialBound(index: number, schema: number): number {
 
 /** Returns the non-empty buckets in ascending order, with the bounds that Prometheus' API prints. */
 export function listBuckets(histogram: Histogram): Bucket[] {
-  if (histogram.schema === CUSTOM_SCHEMA) return listCustomBuckets(histogram);
-  const { zeroThreshold, zeroCount } = histogram;
-  const buckets = listSide(histogram, 'negative').reverse();
-  if (zeroCount !== 0)
-    buckets.push({
-      lower: -zeroThreshold,
-      upper: zeroThreshold,
-      lowerInclusive: true,
-      upperInclusive: true,
-      count: zeroCount,
-    });
-  return buckets.concat(listSide(histogram, 'positive'));
-}
-
-/** The buckets are ordered by their distance from zero. The zero bucket shortens a bucket that it overlaps. */
-function listSide(histogram: Histogram, side: 'positive' | 'negative'): Bucket[] {
-  const { schema, zeroThreshold } = histogram;
-  const { indexes, counts } = histogram[side];
   const buckets: Bucket[] = [];
-  for (let i = 0; i < indexes.length; i++) {
-    const count = counts[i] as number;
-    if (count === 0) continue;
-    const index = indexes[i] as number;
-    const inner = Math.max(exponentialBound(index - 1, schema), zeroThreshold);
-    const outer = exponentialBound(index, schema);
-    if (side === 'positive')
-      buckets.push({ lower: inner, upper: outer, lowerInclusive: false, upperInclusive: true, count });
-    else buckets.push({ lower: -outer, upper: -inner, lowerInclusive: true, upperInclusive: false, count });
-  }
+  const { positive, negative } = histogram;
+  for (let i = negative.counts.length - 1; i >= 0; i--)
+    if (negative.counts[i] !== 0) buckets.push(readBucket(histogram, 'negative', i));
+  if (histogram.zeroCount !== 0) buckets.push(readZeroBucket(histogram));
+  for (let i = 0; i < positive.counts.length; i++)
+    if (positive.counts[i] !== 0) buckets.push(readBucket(histogram, 'positive', i));
   return buckets;
 }
 
-function listCustomBuckets({ positive: { indexes, counts }, customBounds = [] }: Histogram): Bucket[] {
-  const buckets: Bucket[] = [];
-  for (let i = 0; i < indexes.length; i++) {
-    const count = counts[i] as number;
-    if (count === 0) continue;
-    const index = indexes[i] as number;
-    const lower = customBounds[index - 1] ?? -Infinity;
-    const upper = customBounds[index] ?? Infinity;
-    buckets.push({ lower, upper, lowerInclusive: index === 0, upperInclusive: true, count });
+/** Returns the bucket at a position in one side's arrays. The zero bucket shortens an overlapping one. */
+export function readBucket(histogram: Histogram, side: 'positive' | 'negative', position: number): Bucket {
+  const { schema, zeroThreshold, customBounds } = histogram;
+  const index = histogram[side].indexes[position] as number;
+  const count = histogram[side].counts[position] as number;
+  if (schema === CUSTOM_SCHEMA) {
+    const lower = customBounds?.[index - 1] ?? -Infinity;
+    const upper = customBounds?.[index] ?? Infinity;
+    return { lower, upper, lowerInclusive: index === 0, upperInclusive: true, count };
   }
-  return buckets;
+  const inner = Math.max(exponentialBound(index - 1, schema), zeroThreshold);
+  const outer = exponentialBound(index, schema);
+  return side === 'positive'
+    ? { lower: inner, upper: outer, lowerInclusive: false, upperInclusive: true, count }
+    : { lower: -outer, upper: -inner, lowerInclusive: true, upperInclusive: false, count };
+}
+
+export function readZeroBucket({ zeroThreshold: upper, zeroCount: count }: Histogram): Bucket {
+  return { lower: -upper, upper, lowerInclusive: true, upperInclusive: true, count };
 }

@@ -6,7 +6,9 @@ export type ValueType = 'scalar' | 'string' | 'vector' | 'matrix';
 export type ArithmeticOperator = '+' | '-' | '*' | '/' | '%' | '^' | 'atan2';
 export type ComparisonOperator = '==' | '!=' | '<' | '<=' | '>' | '>=';
 export type SetOperator = 'and' | 'or' | 'unless';
-export type BinaryOperator = ArithmeticOperator | ComparisonOperator | SetOperator;
+/** These keep the observations of a native histogram below or above a value. */
+export type TrimOperator = '</' | '>/';
+export type BinaryOperator = ArithmeticOperator | ComparisonOperator | SetOperator | TrimOperator;
 
 /** Aggregations without a parameter, whose result can be computed from one series after another. */
 export const REDUCTIONS = ['sum', 'avg', 'min', 'max', 'count', 'group', 'stddev', 'stdvar'] as const;
@@ -158,7 +160,11 @@ export function childrenOf(node: Expression): readonly Expression[] {
 }
 
 export function isComparison(operator: BinaryOperator): operator is ComparisonOperator {
-  return /^[=!<>]/.test(operator);
+  return /^[=!<>]=?$/.test(operator);
+}
+
+export function isTrim(operator: BinaryOperator): operator is TrimOperator {
+  return operator === '</' || operator === '>/';
 }
 
 export function isSetOperator(operator: BinaryOperator): operator is SetOperator {

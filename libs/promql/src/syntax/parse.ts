@@ -34,6 +34,8 @@ const PRECEDENCE: Readonly<Record<BinaryOperator, number>> = {
   '<=': 3,
   '>': 3,
   '>=': 3,
+  '</': 3,
+  '>/': 3,
   '+': 4,
   '-': 4,
   '*': 5,
@@ -42,7 +44,7 @@ const PRECEDENCE: Readonly<Record<BinaryOperator, number>> = {
   atan2: 5,
   '^': 6,
 };
-const OPERATOR = /[=!<>]=|[-+*/%^<>]|(?:and|or|unless|atan2)(?![\w:])/iy;
+const OPERATOR = /[=!<>]=|[<>]\/|[-+*/%^<>]|(?:and|or|unless|atan2)(?![\w:])/iy;
 /** The keywords that cannot be metric names. */
 const RESERVED = /^(?:bool|on|ignoring|group_left|group_right|atan2)$/i;
 const AGGREGATION_BODY = /\(|(?:by|without)(?![\w:])/iy;
@@ -111,10 +113,6 @@ class Parser {
 
   #binary(left: Expression, operator: BinaryOperator): Binary {
     const { scanner } = this;
-    if ((operator === '<' || operator === '>') && scanner.peek(/\//y) !== undefined) {
-      const message = `the operator ${operator}/ trims native histograms, which are not supported`;
-      throw new ParseError(scanner.position(), message, 'promql_native_histogram');
-    }
     const returnsBool = scanner.acceptKeyword('bool') !== undefined;
     const clause = scanner.acceptKeyword('on', 'ignoring');
     const matching = clause && { keeps: clause === 'on', labels: this.#labelList() };

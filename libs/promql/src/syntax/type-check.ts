@@ -4,6 +4,7 @@ import { quote } from '../text.ts';
 import {
   isComparison,
   isSetOperator,
+  isTrim,
   typeOf,
   type Aggregation,
   type Binary,
@@ -64,6 +65,8 @@ export function checkBinary({
       fail('binary expression must contain only scalar and instant vector types', side.position);
   if (type === 'scalar' && isComparison(operator) && !returnsBool)
     fail('comparisons between scalars must use BOOL modifier');
+  if (type === 'scalar' && isTrim(operator))
+    fail(`operator ${quote(operator)} not allowed between scalars: it trims native histograms`);
   const twice =
     matching?.keeps === true ? group?.labels.find((name) => matching.labels.includes(name)) : undefined;
   if (twice !== undefined) fail(`label ${quote(twice)} must not occur in ON and GROUP clause at once`);

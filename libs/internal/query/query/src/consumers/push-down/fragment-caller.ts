@@ -4,7 +4,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { causeOfGap } from '@ringwatch/metrics/internal';
-import type { FragmentResults, RunFragment } from '@ringwatch/promql/internal';
+import { OrderDependent, type FragmentResults, type RunFragment } from '@ringwatch/promql/internal';
 import type { Missing } from '@ringwatch/replica';
 import { intersectionOf, possibleHostsOf, type HostIds } from '../../model/selector-hosts.ts';
 import {
@@ -62,6 +62,8 @@ export class FragmentCaller {
       outcome = await this.#call({ ...request, bytesMax: largeBytes }, hostIds);
     }
     if (typeof outcome !== 'string') return this.#accept(outcome);
+    // An aggregation above the fragment would meet the same histograms, after they were scanned.
+    if (outcome === OrderDependent.REASON) throw new OrderDependent();
     context.profile?.declinePushDown(outcome);
     return undefined;
   };
