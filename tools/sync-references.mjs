@@ -22,6 +22,8 @@ const BROWSER_OPTIONS = {
 
 /** Directories of programs that a project may have in addition to its sources. */
 const PROGRAM_FOLDERS = ['cluster', 'conformance', 'mutants', 'testdata'];
+/** The files of another project that a project's specs import. */
+const BORROWED_FILES = { [`${SCOPE}samples`]: ['../../../promql/conformance/*.ts'] };
 
 /** Every project folder by its package name. */
 function projects() {
@@ -67,7 +69,7 @@ function filesOf({ folder, pkg }, all) {
         allowImportingTsExtensions: true,
         tsBuildInfoFile: 'out-tsc/spec.tsbuildinfo',
       },
-      include: [...specs, ...(dom ? [] : ['bench/**/*.ts']), ...programs],
+      include: [...specs, ...(dom ? [] : ['bench/**/*.ts']), ...programs, ...(BORROWED_FILES[pkg.name] ?? [])],
       references: [{ path: './tsconfig.build.json' }, ...references],
     },
   };

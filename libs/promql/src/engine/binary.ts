@@ -123,6 +123,7 @@ async function* intersect(evaluation: Evaluation, node: Binary, grid: Grid): Vec
 /** Holds the "one" side in memory, and streams the "many" side past it. Results may have equal labels. */
 async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorStream {
   const isManyRight = node.group?.side === 'right';
+  const filters = isFilter(node);
   const trims = isTrim(node.operator);
   const grouper = new Grouper(node.matching ?? ALL_LABELS);
   const ones = await evaluation.collect(evaluation.vector(isManyRight ? node.left : node.right, grid));
@@ -151,7 +152,7 @@ async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorSt
         const result =
           group.length === 1 ? many : { ...many, values: many.values.slice(), present: many.present.slice() };
         result.labels = resultLabels(node, grouper, many.labels, one.labels);
-        result.dropsName &&= isFilter(node) || trims;
+        result.dropsName &&= filters || trims;
         if (node.returnsBool) evaluation.dropName(result);
         const hasOnlyFloats = many.histograms === undefined && one.histograms === undefined;
         if (hasOnlyFloats && !trims) combineFloats(node, result, one);

@@ -24,14 +24,13 @@ export class HistogramGroup {
     const { evaluation } = this;
     for (let step = 0; step < this.#sums.length; step++) {
       const histogram = sampleAt(series, step);
+      if (typeof histogram !== 'object') continue;
       let sum = this.#sums[step];
-      if (typeof histogram !== 'object' || sum?.isIncompatible === true) continue;
       const heldBytes = sum?.bytes ?? 0;
       if (sum === undefined) sum = new HistogramSum(this.operator, histogram);
       else sum.add(histogram);
       this.#sums[step] = sum;
       evaluation.hold(sum.bytes - heldBytes);
-      if (sum.isIncompatible) new HistogramNotes(evaluation, this.position, series.labels).mixedSchemas();
       const pause = evaluation.work(workOf(histogram));
       if (pause !== undefined) await pause;
     }
@@ -49,6 +48,7 @@ export class HistogramGroup {
       this.#sums[step] = undefined;
       evaluation.hold(-sum.bytes);
       if (float !== undefined) notes.mixedAggregation();
+      else if (sum.isIncompatible) notes.mixedSchemas();
       if (float !== undefined || sum.isIncompatible) return undefined;
       notes.reviewSum(sum);
       return sum.finish();

@@ -35,7 +35,8 @@ export class HistogramNotes {
 
   mixedSchemas(): void {
     const mix = 'a mix of histograms with exponential and custom buckets schemas';
-    this.#warn(`vector contains ${mix} for metric name ${quote(this.#name)}`);
+    const metric = this.#name === '' ? '' : ` for metric name ${quote(this.#name)}`;
+    this.#warn(`vector contains ${mix}${metric}`);
   }
 
   incompatibleLayouts(operator: string): void {

@@ -159,8 +159,10 @@ export function childrenOf(node: Expression): readonly Expression[] {
   return 'operand' in node ? [node.operand] : [];
 }
 
+const COMPARISONS: ReadonlySet<BinaryOperator> = new Set(['==', '!=', '<', '<=', '>', '>=']);
+
 export function isComparison(operator: BinaryOperator): operator is ComparisonOperator {
-  return /^[=!<>]=?$/.test(operator);
+  return COMPARISONS.has(operator);
 }
 
 export function isTrim(operator: BinaryOperator): operator is TrimOperator {
