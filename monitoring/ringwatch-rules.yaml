@@ -887,10 +887,10 @@ groups:
         annotations:
           summary: Active series use {{ $value | humanizePercentage }} of their memory budget on broker {{
             $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }}
-          description: At 100%, brokers refuse the largest sender's new series. The query `sum by (sender)
-            (ringwatch_series_sender_bytes)` ranks the senders. Drop series at the sender, remove unwanted
-            hosts with `ringwatch hosts delete`, or give the brokers more memory with --memory-bytes
-            (RINGWATCH_MEMORY_BYTES).
+          description: At 100%, brokers refuse new histograms. Once floats alone reach it, they refuse the largest
+            sender's new series. The query `sum by (sender) (ringwatch_series_sender_bytes)` ranks the
+            senders. Drop series at the sender, remove unwanted hosts with `ringwatch hosts delete`, or give
+            the brokers more memory with --memory-bytes (RINGWATCH_MEMORY_BYTES).
       - alert: RingwatchSeriesBudgetReached
         expr: time() - max by (job, sender)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason=~"series_budget|schemas_full"}[1m]))
@@ -909,12 +909,14 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Native or exponential histograms of sender {{ $labels.sender }} are not stored, such as {{
-            $labels.metric }}
-          description: 'Send classic histograms. In Prometheus, set always_scrape_classic_histograms: true and
-            send_native_histograms: false. In an OpenTelemetry SDK, set
-            OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION=explicit_bucket_histogram. The alert ends
-            5 minutes after the last loss.'
+          summary: Native or exponential histograms of sender {{ $labels.sender }} are not stored{{ if $labels.metric
+            }}, such as {{ $labels.metric }}{{ end }}
+          description: "They need cluster version 11: after an upgrade of all brokers, run `ringwatch finalise`.
+            Otherwise the broker's log and ringwatch_histograms_refused_total give the reason. At a limit on
+            series, memory or rate, brokers refuse histograms before floats: raise the limit, or lower
+            histogramSchemaMax in brokers/settings. For too many custom buckets, raise histogramBucketsMax. To
+            discard a histogram on purpose, add it to dropSeries. The alert ends 5 minutes after the last
+            loss."
       - alert: RingwatchDeltaMetricsDropped
         expr: time() - max by (job, sender, metric)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason="delta"}[1m])) < 300
@@ -923,8 +925,9 @@ groups:
         annotations:
           summary: OTLP metrics with delta temporality of sender {{ $labels.sender }} are not stored, such as {{
             $labels.metric }}
-          description: Set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative for the SDK, or add the
-            processor deltatocumulative to the Collector. The alert ends 5 minutes after the last loss.
+          description: 'They need cluster version 11: after an upgrade of all brokers, run `ringwatch finalise`. Until
+            then, set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative for the SDK, or add the
+            processor deltatocumulative to the Collector. The alert ends 5 minutes after the last loss.'
       - alert: RingwatchResourcesCollide
         expr: time() - max by (job, sender, metric)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason="resource_collision"}[1m])) <

@@ -23,6 +23,8 @@ interface SampleClientOptions extends Pick<
 > {
   /** See `PushSamplesRequest`. */
   readonly renamesForeignHosts?: boolean;
+  /** See `PushSamplesRequest`. */
+  readonly exported?: boolean;
 }
 
 /** A broker may throttle a request for 5 s, and then search for a leader for 6.5 s. */
@@ -47,9 +49,9 @@ export class SampleClient {
    *   corrupt. After any other fault, keep the batch and retry.
    */
   async send(batch: Buffer, signal: AbortSignal): Promise<PushedSamples> {
-    const { renamesForeignHosts } = this.options;
+    const { renamesForeignHosts, exported } = this.options;
     const { firstFault, ...reply } = await this.#caller.call<PushSamplesReply>(
-      (client, ...rest) => client.pushSamples({ batch, renamesForeignHosts }, ...rest),
+      (client, ...rest) => client.pushSamples({ batch, renamesForeignHosts, exported }, ...rest),
       signal,
     );
     if (firstFault === undefined) return { ...reply, firstFault };

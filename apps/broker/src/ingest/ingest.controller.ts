@@ -62,7 +62,7 @@ export class IngestController {
 
   @GrpcMethod('IngestService', 'PushSamples')
   async pushSamples(
-    { batch, renamesForeignHosts = false }: PushSamplesRequest,
+    { batch, renamesForeignHosts = false, exported = false }: PushSamplesRequest,
     _metadata: Metadata,
     call: ServerUnaryCall<PushSamplesRequest, PushSamplesReply>,
   ): Promise<PushSamplesReply> {
@@ -70,7 +70,9 @@ export class IngestController {
     const decoded = this.decoder.decode(batch);
     if (decoded === undefined) return { written: 0, refused: 0, acceptsKeyLists: true, lacksKeyLists: true };
     const request = renamesForeignHosts ? renameForeignHosts(decoded, caller.scope) : decoded;
-    const { written, refused, firstFault } = await this.ingest.storeSamples(request, caller);
+    const { written, refused, firstFault } = await this.ingest.storeSamples(request, caller, {
+      isExported: exported,
+    });
     const fault = firstFault && toItemFault({ index: 0, fault: firstFault });
     return { written, refused, firstFault: fault, acceptsKeyLists: true };
   }

@@ -23,6 +23,12 @@ export function publishSenders(metrics: Metrics, budget: SeriesBudget, drops: Re
     [],
     () => budget.usage.usedBytes,
   );
+  metrics.gauge(
+    'ringwatch_series_histogram_bytes',
+    'The part of ringwatch_series_bytes that stores native histograms, which counts for no sender',
+    [],
+    () => budget.usage.histogramBytes ?? 0,
+  );
   metrics.gauges(
     'ringwatch_series_sender_bytes',
     'Estimated memory of the series that this broker admitted from its largest senders',

@@ -1,6 +1,7 @@
 /** Validates series keys that a client sent as text. */
 import { Fault } from '@ringwatch/kernel';
 import { formatSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
+import { isPartKey } from './histograms/parts.ts';
 import { SampleBatch } from './sample-batch.ts';
 import { keyTooLongFault, SAMPLE_KEY_BYTES_MAX, type SampleRequest } from './sample-request.ts';
 import { hostOfSeries } from './series-host.ts';
@@ -8,6 +9,8 @@ import { hostOfSeries } from './series-host.ts';
 interface Series {
   readonly key: string;
   readonly hostId: string;
+  /** Absent for a plain key, which cannot have the label of histogram parts. */
+  readonly isPart?: boolean;
 }
 
 /** A name or label without quotes, escapes or a reserved name, and the delimiter that follows it. */
@@ -15,13 +18,17 @@ const PLAIN_NAME = /^(?!__)[a-zA-Z_:][\w:]*\{/;
 const PLAIN_LABEL = /(?!__)([a-zA-Z_]\w*)="([^"\\\n]+)"(?:,(?!$)|\}$)/y;
 
 /** Returns the samples with canonical keys, under the hosts that their labels determine. */
-export function checkSampleKeys(sent: SampleBatch): Pick<SampleRequest, 'batch' | 'invalid'> {
+export function checkSampleKeys(sent: SampleBatch): Omit<SampleRequest, 'metadata' | 'unsupported'> {
   const batch = new SampleBatch();
   const invalid = new InvalidSeries();
+  let hasParts = false;
   for (const host of sent.hosts) {
     let series: Series | Fault | undefined;
     for (const [i, text] of host.keys.entries()) {
-      if (series === undefined || text !== host.keys[i - 1]) series = checkSeriesKey(text);
+      if (series === undefined || text !== host.keys[i - 1]) {
+        series = checkSeriesKey(text);
+        hasParts ||= isPart(series);
+      }
       if (series instanceof Fault) invalid.add(series, batch);
       else {
         const [timeMs, value] = [host.timesMs[i] as number, host.values[i] as number];
@@ -29,7 +36,7 @@ export function checkSampleKeys(sent: SampleBatch): Pick<SampleRequest, 'batch' 
       }
     }
   }
-  return { batch, invalid: invalid.summary };
+  return { batch, invalid: invalid.summary, ...(hasParts && { hasParts }) };
 }
 
 /** Counts the samples with malformed keys. */
@@ -51,11 +58,16 @@ export function checkSeriesKey(text: string): Series | Fault {
   try {
     const parsed = parseSeriesKey(text);
     const labels = Object.fromEntries(parsed.labels);
-    return { key: formatSeriesKey(parsed.name, labels), hostId: hostOfSeries((name) => labels[name]) };
+    const key = formatSeriesKey(parsed.name, labels);
+    return { key, hostId: hostOfSeries((name) => labels[name]), isPart: isPartKey(key) };
   } catch (error) {
     if (error instanceof Fault) return error;
     throw error;
   }
+}
+
+export function isPart(series: Series | Fault): boolean {
+  return !(series instanceof Fault) && series.isPart === true;
 }
 
 /** The fast path for the usual key. @returns its labels, or undefined if it needs the full parser. */

@@ -42,6 +42,7 @@ import {
   type HostPolicy,
   type WriteProtocol,
 } from './request-writer.ts';
+import { partsNeedFinaliseFault, refuseReportsWithParts } from './reserved-label.ts';
 import type { SampleCheckOptions } from './sample-checks.ts';
 import { SampleWriter, type SampleResult } from './sample-writer.ts';
 import type { WriteMeter } from './write-meter.ts';
@@ -68,6 +69,8 @@ export interface SampleOrigin {
   readonly isDerived?: boolean;
   /** History of any age. An expired sample is accepted, because it may have to create its host. */
   readonly isBackfill?: boolean;
+  /** @internal The series of a backup or an export of ringwatch, which may be parts of histograms. */
+  readonly isExported?: boolean;
 }
 
 export const SURPLUS_FACTOR = 2;
@@ -150,18 +153,19 @@ export class Ingest {
   async storeSamples(
     request: SampleRequest,
     policy?: HostPolicy,
-    { isDerived = false, isBackfill = false }: SampleOrigin = {},
+    { isDerived = false, isBackfill = false, isExported = false }: SampleOrigin = {},
   ): Promise<SampleResult> {
     const { partitions, settings, clock, onSamples } = this.options;
     if (!partitions.writes.acceptsSamples) {
       const detail = 'samples need cluster version 7; upgrade all brokers and run ringwatch finalise';
       throw new Fault('unavailable', detail, { reason: 'old_cluster_version', retryAfterMs: 5_000 });
     }
+    const { acceptsLongSeries = false, acceptsHistograms = false } = partitions.writes;
+    if (request.hasParts === true && isExported && !acceptsHistograms) throw partsNeedFinaliseFault();
     const nowMs = clock.nowMs();
     const retentionNowMs = Math.min(nowMs, this.#steady.nowMs());
     const sampleMs = request.batch.hosts[0]?.timesMs[0];
     if (sampleMs !== undefined) this.#steady.heard(undefined, sampleMs);
-    const { acceptsLongSeries = false } = partitions.writes;
     const options = {
       limits: this.#limits(nowMs),
       settings,
@@ -170,6 +174,7 @@ export class Ingest {
       policy,
       isDerived,
       acceptsLongSeries,
+      refusesParts: acceptsHistograms && !isExported,
     };
     const result = await this.#samples.write(request, isBackfill ? withoutAgeLimit(options) : options);
     onSamples?.(result, request);
@@ -234,7 +239,10 @@ export class Ingest {
 
   /** Submits each record that has no fault yet to its partition. */
   async #store(checked: Checked): Promise<IngestResult> {
-    const { partitions, onResult, dropRules, acceptsSystemHosts = false } = this.options;
+    const { partitions, settings, onResult, dropRules, acceptsSystemHosts = false } = this.options;
+    // A backup may have reports from before the label was reserved.
+    const isLabelReserved = partitions.writes.acceptsHistograms === true && settings.isRestoring !== true;
+    if (isLabelReserved) refuseReportsWithParts(checked);
     const request = dropRules?.filterReports(checked) ?? checked;
     const { block, outcomes, policy } = request;
     if (block.count > 0)

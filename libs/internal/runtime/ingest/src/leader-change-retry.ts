@@ -75,6 +75,9 @@ export function withLeaderChangeRetry(partitions: IngestPartitions, clock: Clock
       get acceptsLongSeries() {
         return partitions.writes.acceptsLongSeries;
       },
+      get acceptsHistograms() {
+        return partitions.writes.acceptsHistograms;
+      },
       get acceptsSamples() {
         return partitions.writes.acceptsSamples;
       },

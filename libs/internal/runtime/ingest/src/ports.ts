@@ -28,6 +28,8 @@ export interface IngestPartitions {
     readonly acceptsSamples: boolean;
     /** True once the cluster version allows long keys and host ids of imported series. */
     readonly acceptsLongSeries?: boolean | undefined;
+    /** @internal True once the cluster version allows native histograms, and reserves their label. */
+    readonly acceptsHistograms?: boolean | undefined;
     /** As `submit`, for samples. */
     submitSamples(partition: number, write: SampleWrite, checks: number): Promise<SampleOutcome>;
   };

@@ -20,6 +20,8 @@ export interface SampleCheckOptions {
   readonly isDerived: boolean;
   /** False before cluster version 8. */
   readonly acceptsLongSeries: boolean;
+  /** Whether the label of histogram parts is refused. */
+  readonly refusesParts?: boolean;
 }
 
 const VERSION_7_KEY_BYTES_MAX = 4_096;

@@ -24,6 +24,7 @@ import { KnownMachines } from './known-machines.ts';
 import { HOST_UNKNOWN, LeaderCheck } from './leader-checks.ts';
 import type { IngestPartitions } from './ports.ts';
 import { toClientFault } from './request-writer.ts';
+import { refuseParts } from './reserved-label.ts';
 import { assignRestoredSeries } from './restored-series.ts';
 import { validSamplesOf, type SampleCheckOptions } from './sample-checks.ts';
 import { SampleRefusals } from './sample-refusals.ts';
@@ -114,7 +115,11 @@ export class SampleWriter {
     const isRestore = options.settings.isRestoring === true && !options.isDerived && isInScope === undefined;
     const batch = isRestore ? await assignRestoredSeries(request.batch, this.#machines) : request.batch;
     const refusals = new SampleRefusals({ ...request, batch });
-    const valid = batch.hosts.flatMap((host) =>
+    const refusesParts = request.hasParts === true && options.refusesParts === true;
+    const hosts = refusesParts
+      ? batch.hosts.flatMap((host) => refuseParts(host, refusals) ?? [])
+      : batch.hosts;
+    const valid = hosts.flatMap((host) =>
       host.size === 0 ? [] : (validSamplesOf(host, options, refusals) ?? []),
     );
     if (isInScope === undefined) return { hosts: valid, refusals };

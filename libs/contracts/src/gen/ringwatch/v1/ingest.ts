@@ -115,7 +115,14 @@ export interface PushSamplesRequest {
    * Renames a label `host_name` outside the client's host scope to `exported_host_name`, instead of refusing
    * its series.
    */
-  readonly renamesForeignHosts?: boolean | undefined;
+  readonly renamesForeignHosts?:
+    | boolean
+    | undefined;
+  /**
+   * The series come from a backup or an export of ringwatch, and may have the label "~part" of native
+   * histograms. Before cluster version 11, a batch with that label then fails as "old_cluster_version".
+   */
+  readonly exported?: boolean | undefined;
 }
 
 export interface PushSamplesReply {
@@ -638,7 +645,7 @@ export const UploadReply: MessageFns<UploadReply> = {
 };
 
 function createBasePushSamplesRequest(): PushSamplesRequest {
-  return { batch: Buffer.alloc(0), renamesForeignHosts: undefined };
+  return { batch: Buffer.alloc(0), renamesForeignHosts: undefined, exported: undefined };
 }
 
 export const PushSamplesRequest: MessageFns<PushSamplesRequest> = {
@@ -648,6 +655,9 @@ export const PushSamplesRequest: MessageFns<PushSamplesRequest> = {
     }
     if (message.renamesForeignHosts !== undefined) {
       writer.uint32(16).bool(message.renamesForeignHosts);
+    }
+    if (message.exported !== undefined) {
+      writer.uint32(24).bool(message.exported);
     }
     return writer;
   },
@@ -679,6 +689,14 @@ export const PushSamplesRequest: MessageFns<PushSamplesRequest> = {
             }
 
             message.renamesForeignHosts = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.exported = reader.bool();
             continue;
           }
         }

@@ -5,6 +5,7 @@ const SENDER = 'sender {{ $labels.sender }}';
 const WITH_OWN_RULE = 'series_budget|schemas_full|native_histogram|delta|resource_collision';
 const LASTS_SECONDS = 300;
 const ENDS = `The alert ends ${LASTS_SECONDS / 60} minutes after the last loss.`;
+const FINALISE = 'They need cluster version 11: after an upgrade of all brokers, run `ringwatch finalise`.';
 const FREE_MEMORY =
   'Drop series at the sender, remove unwanted hosts with `ringwatch hosts delete`, or give the brokers ' +
   'more memory with --memory-bytes (RINGWATCH_MEMORY_BYTES).';
@@ -23,7 +24,8 @@ export const SENDERS: readonly Definition[] = [
     severity: 'warning',
     summary: `Active series use ${PERCENT} of their memory budget on broker ${BROKER}`,
     description:
-      "At 100%, brokers refuse the largest sender's new series. The query " +
+      "At 100%, brokers refuse new histograms. Once floats alone reach it, they refuse the largest sender's " +
+      'new series. The query ' +
       '`sum by (sender) (ringwatch_series_sender_bytes)` ranks the senders. ' +
       FREE_MEMORY,
   },
@@ -42,12 +44,14 @@ export const SENDERS: readonly Definition[] = [
     expression: droppedWithin(LASTS_SECONDS, 'reason="native_histogram"', 'metric'),
     forMs: 0,
     severity: 'warning',
-    summary: `Native or exponential histograms of ${SENDER} are not stored, such as {{ $labels.metric }}`,
+    summary:
+      `Native or exponential histograms of ${SENDER} are not stored` +
+      '{{ if $labels.metric }}, such as {{ $labels.metric }}{{ end }}',
     description:
-      'Send classic histograms. In Prometheus, set always_scrape_classic_histograms: true and ' +
-      'send_native_histograms: false. In an OpenTelemetry SDK, set ' +
-      'OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION=explicit_bucket_histogram. ' +
-      ENDS,
+      `${FINALISE} Otherwise the broker's log and ringwatch_histograms_refused_total give the reason. At a ` +
+      'limit on series, memory or rate, brokers refuse histograms before floats: raise the limit, or lower ' +
+      'histogramSchemaMax in brokers/settings. For too many custom buckets, raise histogramBucketsMax. ' +
+      `To discard a histogram on purpose, add it to dropSeries. ${ENDS}`,
   },
   {
     name: 'RingwatchDeltaMetricsDropped',
@@ -56,9 +60,8 @@ export const SENDERS: readonly Definition[] = [
     severity: 'warning',
     summary: `OTLP metrics with delta temporality of ${SENDER} are not stored, such as {{ $labels.metric }}`,
     description:
-      'Set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative for the SDK, or add the processor ' +
-      'deltatocumulative to the Collector. ' +
-      ENDS,
+      `${FINALISE} Until then, set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative for the ` +
+      `SDK, or add the processor deltatocumulative to the Collector. ${ENDS}`,
   },
   {
     // The overlap of an old and a new pod in a rolling update does not fire.

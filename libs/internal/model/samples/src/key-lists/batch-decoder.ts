@@ -12,7 +12,7 @@
  */
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { malformedBatch } from '../batch-reader.ts';
-import { checkSeriesKey, InvalidSeries } from '../check-keys.ts';
+import { checkSeriesKey, InvalidSeries, isPart } from '../check-keys.ts';
 import { SampleBatch } from '../sample-batch.ts';
 import type { SampleRequest } from '../sample-request.ts';
 import { decodeSampleBatch } from '../sample-wire.ts';
@@ -39,6 +39,7 @@ interface Run {
 interface CheckedKeys {
   readonly keys: readonly string[];
   readonly runs: readonly Run[];
+  readonly hasParts: boolean;
 }
 
 interface Entry {
@@ -79,8 +80,14 @@ export class BatchDecoder {
     if (listed === undefined) return undefined;
     const batch = new SampleBatch();
     const invalid = new InvalidSeries();
-    for (const group of listed.groups) addGroup(batch, invalid, group, this.#keysOf(group));
-    return { batch, invalid: invalid.summary, metadata: listed.metadata, unsupported: {} };
+    let hasParts = false;
+    for (const group of listed.groups) {
+      const keys = this.#keysOf(group);
+      hasParts ||= keys.hasParts;
+      addGroup(batch, invalid, group, keys);
+    }
+    const request = { batch, invalid: invalid.summary, metadata: listed.metadata, unsupported: {} };
+    return hasParts ? { ...request, hasParts } : request;
   }
 
   #keysOf({ list, values: { length } }: ListedSamples): CheckedKeys {
@@ -128,15 +135,17 @@ function checkKeys(list: KeyList, count: number, findKey?: FindKey): CheckedKeys
   if (texts.length !== count)
     throw malformedBatch(`a group has ${count} samples, but another number of keys`);
   const runs: Run[] = [];
+  let hasParts = false;
   const keys = texts.map((text, position) => {
     const series = checkSeriesKey(text);
+    hasParts ||= isPart(series);
     const owner = series instanceof Fault ? series : series.hostId;
     const last = runs.at(-1);
     if (last?.owner === owner) last.end++;
     else runs.push({ owner: typeof owner === 'string' ? detach(owner) : owner, end: position + 1 });
     return series instanceof Fault ? '' : (findKey?.(series.hostId, series.key) ?? detach(series.key));
   });
-  return { keys, runs };
+  return { keys, runs, hasParts };
 }
 
 /** Copies a string. A substring keeps its whole list in memory, and the partition may keep a key for long. */

@@ -139,7 +139,7 @@ export async function send(
   const link = await broker.link();
   const ingest = new IngestStream({ ...link, key: 'ringwatch', logger: { ...silentLogger, warn } });
   const queries = new BrokerQueries({ ...link, deadlineMs: DEADLINE_MS });
-  const samples = new SampleClient({ ...link, key: 'ringwatch' });
+  const samples = new SampleClient({ ...link, key: 'ringwatch', exported: true });
   try {
     return await importReports(pages, {
       ingest,

@@ -84,6 +84,11 @@ export class WriteRouter {
     return hasFeature(this.options.state().clusterVersion, 'longSeries');
   }
 
+  /** @internal Whether every broker of the cluster joins the parts of native histograms. */
+  get acceptsHistograms(): boolean {
+    return hasFeature(this.options.state().clusterVersion, 'histograms');
+  }
+
   /** As {@link submit}, for samples. */
   submitSamples(partition: number, write: SampleWrite, checks = 0): Promise<SampleOutcome> {
     const { nodeId, peers } = this.options;

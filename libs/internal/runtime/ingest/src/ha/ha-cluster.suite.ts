@@ -57,7 +57,7 @@ export function createCluster(clusterVersion = 9, Table = HaTable) {
       const request = { batch, metadata: [], invalid: undefined, unsupported: {} };
       return filter.filter(request, { ...unrestrictedReporter(client), scope });
     };
-    return { write, catchUp };
+    return { write, catchUp, filter };
   };
   const pairs = new HaPairs(createLog(leader, []), settings, clock);
   return { clock, control, leader, pairs, addBroker };

@@ -1,6 +1,8 @@
 import { HostScope } from '@ringwatch/access';
 import { HA_PAIRS_MAX } from '@ringwatch/cluster/internal';
 import { expect, test } from 'vitest';
+import { histogramOf, requestOf } from '../histogram-bench.suite.ts';
+import { unrestrictedReporter } from '../reporter-limits.ts';
 import { createCluster, type Sample } from './ha-cluster.suite.ts';
 
 function createFilter(clusterVersion?: number) {
@@ -34,6 +36,26 @@ test('a request may mix pairs, replicas and other series', async () => {
     keys: ['m{c="1"}', 'm{A="x",c="2"}', 'm{A=",__r__=",c="1"}', ...unpaired],
     dropped: 1,
   });
+});
+
+test('histograms alone elect a replica, and are kept or dropped whole', async () => {
+  const { addBroker, clock } = createCluster();
+  const keys = ['m{__r__="a",c="1"}', 'm{__r__="b",c="1"}', 'm'];
+  const sent = requestOf(
+    keys.map((key) => ['h', key, histogramOf(1)]),
+    clock.nowMs(),
+  );
+  const { request, dropped, droppedHistograms } = await addBroker().filter.filter(
+    sent,
+    unrestrictedReporter('a'),
+  );
+  expect({ dropped, droppedHistograms }).toEqual({ dropped: 0, droppedHistograms: 1 });
+  const kept = requestOf(
+    ['m{c="1"}', 'm'].map((key) => ['h', key, histogramOf(1)]),
+    clock.nowMs(),
+  );
+  expect(request.histograms?.count).toBe(2);
+  expect(request.histograms?.batch.hosts).toEqual(kept.histograms?.batch.hosts);
 });
 
 test('a client with a host scope does not displace the replica of another client', async () => {
