@@ -17,10 +17,21 @@ const EXCERPT_CHARS = 400;
 
 type Point = readonly [seconds: number, value: string];
 
+type HistogramPoint = readonly [
+  seconds: number,
+  {
+    readonly count: string;
+    readonly sum: string;
+    readonly buckets?: readonly (readonly (number | string)[])[];
+  },
+];
+
 export interface ResultSeries {
   readonly metric: Readonly<Record<string, string>>;
   readonly value?: Point;
   readonly values?: readonly Point[];
+  readonly histogram?: HistogramPoint;
+  readonly histograms?: readonly HistogramPoint[];
 }
 
 type QueryData =
@@ -75,11 +86,20 @@ function resultDifference(ours: QueryData, theirs: QueryData, expression: string
 
 function seriesOf(data: QueryData, isOrdered: boolean): { key: string; points: readonly Point[] }[] {
   if (data.resultType === 'scalar') return [{ key: 'the scalar', points: [data.result] }];
-  const series = (data.result as readonly ResultSeries[]).map(({ metric, value, values = [] }) => ({
-    key: labelsKey(metric),
-    points: value === undefined ? values : [value],
+  const series = (data.result as readonly ResultSeries[]).map((one) => ({
+    key: labelsKey(one.metric),
+    points: pointsOf(one),
   }));
   return isOrdered ? series : series.sort((a, b) => (a.key < b.key ? -1 : 1));
+}
+
+/** A histogram has a point for each of its numbers. */
+function pointsOf({ value, values = [], histogram, histograms = [] }: ResultSeries): readonly Point[] {
+  const numbers = (histogram === undefined ? histograms : [histogram]).flatMap(
+    ([seconds, { count, sum, buckets = [] }]) =>
+      [count, sum, ...buckets.flat()].map((number): Point => [seconds, String(number)]),
+  );
+  return [...(value === undefined ? values : [value]), ...numbers];
 }
 
 function labelsKey(labels: ResultSeries['metric']): string {

@@ -31,7 +31,10 @@ export function expectedLabels(hostId: string, hostLabels: Labels, key: string):
 
 /** Encodes a `WriteRequest` as one uncompressed Snappy block. */
 export function encodeWriteRequest(series: readonly WrittenSeries[]): Buffer<ArrayBuffer> {
-  const message = Buffer.concat(series.map((one) => seriesField(labelFields(one.labels), one)));
+  return toSnappyBlock(Buffer.concat(series.map((one) => seriesField(labelFields(one.labels), one))));
+}
+
+export function toSnappyBlock(message: Buffer): Buffer<ArrayBuffer> {
   const literal = Buffer.alloc(5, LONG_LITERAL);
   literal.writeUInt32LE(message.length - 1, 1);
   return Buffer.concat([varint(message.length), literal, message]);
@@ -73,12 +76,12 @@ function sampleFields({ timesMs, values }: Omit<WrittenSeries, 'labels'>): Buffe
   return bytes.subarray(0, at);
 }
 
-function field(number: number, ...parts: readonly Buffer[]): Buffer {
+export function field(number: number, ...parts: readonly Buffer[]): Buffer {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   return Buffer.concat([varint((number << 3) | 2), varint(length), ...parts]);
 }
 
-function varint(value: number): Buffer {
+export function varint(value: number): Buffer {
   const bytes = Buffer.allocUnsafe(8);
   return bytes.subarray(0, writeVarint(bytes, 0, value));
 }
