@@ -69,7 +69,12 @@ function filesOf({ folder, pkg }, all) {
         allowImportingTsExtensions: true,
         tsBuildInfoFile: 'out-tsc/spec.tsbuildinfo',
       },
-      include: [...specs, ...(dom ? [] : ['bench/**/*.ts']), ...programs, ...(BORROWED_FILES[pkg.name] ?? [])],
+      include: [
+        ...specs,
+        ...(dom ? [] : ['bench/**/*.ts']),
+        ...programs,
+        ...(BORROWED_FILES[pkg.name] ?? []),
+      ],
       references: [{ path: './tsconfig.build.json' }, ...references],
     },
   };

@@ -6,7 +6,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
 import { caseCount, seedList } from '../../../../../../../tools/services/seeds.mjs';
 import { QueryBench, reportOf } from '../../query-bench.suite.ts';
-import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
+import { histogramOf, submitSamples, type HistogramSample, type Sample } from '../../sample-bench.suite.ts';
 import type { QueryThread } from '../../thread/query-thread.ts';
 import { PushingCluster, type ClusterOptions } from './pushing-cluster.suite.ts';
 
@@ -222,6 +222,28 @@ test.each<[string, Partial<QueryRequest>, ClusterOptions]>([
 ])('scans replace a fragment that is declined with %s', async (reason, request, options) => {
   const trial = await Trial.start(options);
   expect((await trial.explain(request)).pushDown.declined).toEqual([reason]);
+});
+
+describe('native histograms', () => {
+  test.each([
+    ['wait', ['order_dependent']],
+    ['max(wait or level)', ['order_dependent']],
+    ['histogram_quantile(0.5, sum(rate(wait[2m])))', ['order_dependent']],
+    ['avg(sum by (instance) (wait))', ['order_dependent']],
+    ['count(wait)', []],
+    ['sum(histogram_sum(wait * 2))', []],
+  ])('%s equals the result of one broker, and is declined with %j', async (expression, declined) => {
+    const trial = await Trial.start();
+    for (const agoMs of [SCRAPE_MS, 0]) {
+      const samples = Array.from({ length: HOSTS }, (_, host): HistogramSample => {
+        const labels = { __name__: 'wait', job: 'app', instance: `m${host}:9100` };
+        return [labels, trial.nowMs - agoMs, histogramOf(host, 1, agoMs === 0 ? 9 : 1)];
+      });
+      await submitSamples(trial.bench, samples);
+    }
+    expect((await trial.explain({ expression })).pushDown.declined).toEqual(declined);
+    expect((await trial.ask({ expression })).data).toContain('"metric"');
+  });
 });
 
 test('the limit of series applies to the sum over all brokers', async () => {
