@@ -2,7 +2,7 @@
 import { EvaluationError } from '../errors.ts';
 import { filterLabels, formatLabels, Grouper, sortByLabels, withLabels, withoutName } from '../labels.ts';
 import type { Labels } from '../series-source.ts';
-import { isComparison, isSetOperator, isTrim, typeOf, type Binary, type Grouping } from '../syntax/ast.ts';
+import { isComparison, isSetOperator, typeOf, type Binary, type Grouping } from '../syntax/ast.ts';
 import {
   isFull,
   SAME_LABELS,
@@ -44,7 +44,7 @@ async function* withScalar(evaluation: Evaluation, node: Binary, grid: Grid): Ve
   const scalars = await evaluation.scalar(scalarNode, grid);
   const apply = OPERATIONS[node.operator as FloatOperator];
   const filters = isFilter(node);
-  const trims = isTrim(node.operator);
+  const trims = node.trims === true;
   const operator = new SampleOperator(evaluation, node);
   const changeFloats = ({ values, present }: StepSeries): void => {
     const [lefts, rights] = isScalarLeft ? [scalars, values] : [values, scalars];
@@ -64,7 +64,7 @@ async function* withScalar(evaluation: Evaluation, node: Binary, grid: Grid): Ve
   };
   const input = evaluation.vector(vectorNode, grid);
   const stream = evaluation.map(input, trims ? dropFloats : changeFloats, changeSample);
-  yield* filters || trims ? stream : withoutNames(evaluation, stream, vectorNode);
+  yield* filters ? stream : withoutNames(evaluation, stream, vectorNode);
 }
 
 /** The steps at which each match group has a series. */
@@ -124,7 +124,7 @@ async function* intersect(evaluation: Evaluation, node: Binary, grid: Grid): Vec
 async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorStream {
   const isManyRight = node.group?.side === 'right';
   const filters = isFilter(node);
-  const trims = isTrim(node.operator);
+  const trims = node.trims === true;
   const grouper = new Grouper(node.matching ?? ALL_LABELS);
   const ones = await evaluation.collect(evaluation.vector(isManyRight ? node.left : node.right, grid));
   const groups = new Map<string, StepSeries[]>();
@@ -152,7 +152,7 @@ async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorSt
         const result =
           group.length === 1 ? many : { ...many, values: many.values.slice(), present: many.present.slice() };
         result.labels = resultLabels(node, grouper, many.labels, one.labels);
-        result.dropsName &&= filters || trims;
+        result.dropsName &&= filters;
         if (node.returnsBool) evaluation.dropName(result);
         const hasOnlyFloats = many.histograms === undefined && one.histograms === undefined;
         if (hasOnlyFloats && !trims) combineFloats(node, result, one);
@@ -241,8 +241,7 @@ function resultLabels(
   many: Labels,
   one: Labels,
 ): Labels {
-  const keepsName = isComparison(operator) || isTrim(operator);
-  const labels = keepsName ? many : withoutName(many);
+  const labels = isComparison(operator) ? many : withoutName(many);
   if (group !== undefined)
     return group.labels.length === 0
       ? labels
@@ -252,6 +251,6 @@ function resultLabels(
         );
   if (matching === undefined) return labels;
   // Unlike a grouper, `ignoring` keeps the metric name of a comparison.
-  if (matching.keeps || !keepsName) return grouper.labelsOf(labels);
+  if (matching.keeps || !isComparison(operator)) return grouper.labelsOf(labels);
   return filterLabels(labels, (name) => !matching.labels.includes(name));
 }

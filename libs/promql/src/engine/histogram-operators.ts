@@ -9,7 +9,7 @@ import {
 import { areHistogramsEqual } from '../histogram/comparison.ts';
 import type { Histogram } from '../histogram/histogram.ts';
 import { trimHistogram } from '../histogram/trim.ts';
-import { isComparison, isTrim, type Binary } from '../syntax/ast.ts';
+import { isComparison, operatorText, type Binary } from '../syntax/ast.ts';
 import type { Evaluation } from './evaluation.ts';
 import { HistogramNotes } from './histogram-notes.ts';
 import { OPERATIONS, type FloatOperator } from './operators.ts';
@@ -32,27 +32,26 @@ export class SampleOperator {
    * @param kept the result of a comparison that holds.
    */
   apply(left: Sample, right: Sample, kept = left): Sample | undefined {
-    const { operator, returnsBool } = this.node;
+    const { operator, returnsBool, trims = false } = this.node;
     const result = this.#compute(left, right);
-    if (result === undefined || returnsBool || !isComparison(operator)) return result;
+    if (result === undefined || returnsBool || trims || !isComparison(operator)) return result;
     return result === 1 ? kept : undefined;
   }
 
   rejectTypes(left: SampleType, right: SampleType): void {
-    this.#notes.incompatibleTypes(left, this.node.operator, right);
+    this.#notes.incompatibleTypes(left, operatorText(this.node), right);
   }
 
   /** A comparison gives 1 or 0. */
   #compute(left: Sample, right: Sample): Sample | undefined {
-    const { operator } = this.node;
+    const { operator, trims = false } = this.node;
     if (typeof left === 'number') {
-      if (typeof right === 'number' && !isTrim(operator))
-        return OPERATIONS[operator as FloatOperator](left, right);
+      if (typeof right === 'number' && !trims) return OPERATIONS[operator as FloatOperator](left, right);
       if (typeof right === 'object' && operator === '*') return scaleHistogram(right, left);
     } else if (typeof right === 'number') {
       if (operator === '*') return scaleHistogram(left, right);
       if (operator === '/') return divideHistogram(left, right);
-      if (isTrim(operator)) return trimHistogram(left, operator === '</' ? 'below' : 'above', right);
+      if (trims) return trimHistogram(left, operator === '<' ? 'below' : 'above', right);
     } else {
       if (operator === '+' || operator === '-') return this.#combine(left, right);
       if (operator === '==') return Number(areHistogramsEqual(left, right));

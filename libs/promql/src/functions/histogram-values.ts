@@ -1,7 +1,7 @@
 /** The functions that give a float for each native histogram, and ignore floats. */
 import { estimateVariance } from '../histogram/estimates.ts';
 import type { Histogram } from '../histogram/histogram.ts';
-import { childrenOf, isTrim, type Expression, type Selector } from '../syntax/ast.ts';
+import { childrenOf, type Expression, type Selector } from '../syntax/ast.ts';
 
 export const HISTOGRAM_VALUES: Readonly<Record<string, (histogram: Histogram) => number>> = {
   histogram_count: ({ count }) => count,
@@ -24,7 +24,7 @@ export function findTotalsSelectors(node: Expression, isInTotals = false): Selec
   if (node.kind === 'selector') return isInTotals ? [node] : [];
   if (node.kind === 'range') return findTotalsSelectors(node.selector, isInTotals);
   const name = node.kind === 'call' ? node.name : '';
-  const trims = node.kind === 'binary' && isTrim(node.operator);
+  const trims = node.kind === 'binary' && node.trims === true;
   if (node.kind === 'subquery' || trims || READ_BUCKETS.has(name)) return [];
   return childrenOf(node).flatMap((child) => findTotalsSelectors(child, isInTotals || READ_TOTALS.has(name)));
 }

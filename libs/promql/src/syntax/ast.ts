@@ -6,9 +6,7 @@ export type ValueType = 'scalar' | 'string' | 'vector' | 'matrix';
 export type ArithmeticOperator = '+' | '-' | '*' | '/' | '%' | '^' | 'atan2';
 export type ComparisonOperator = '==' | '!=' | '<' | '<=' | '>' | '>=';
 export type SetOperator = 'and' | 'or' | 'unless';
-/** These keep the observations of a native histogram below or above a value. */
-export type TrimOperator = '</' | '>/';
-export type BinaryOperator = ArithmeticOperator | ComparisonOperator | SetOperator | TrimOperator;
+export type BinaryOperator = ArithmeticOperator | ComparisonOperator | SetOperator;
 
 /** Aggregations without a parameter, whose result can be computed from one series after another. */
 export const REDUCTIONS = ['sum', 'avg', 'min', 'max', 'count', 'group', 'stddev', 'stdvar'] as const;
@@ -91,6 +89,8 @@ export interface Grouping {
 export interface Binary extends Node {
   readonly kind: 'binary';
   readonly operator: BinaryOperator;
+  /** With `<` or `>`: the operator is `</` or `>/`, which filters the observations of a native histogram. */
+  readonly trims?: true;
   readonly left: Expression;
   readonly right: Expression;
   readonly type: 'scalar' | 'vector';
@@ -159,14 +159,13 @@ export function childrenOf(node: Expression): readonly Expression[] {
   return 'operand' in node ? [node.operand] : [];
 }
 
-const COMPARISONS: ReadonlySet<BinaryOperator> = new Set(['==', '!=', '<', '<=', '>', '>=']);
-
 export function isComparison(operator: BinaryOperator): operator is ComparisonOperator {
-  return COMPARISONS.has(operator);
+  return /^[=!<>]/.test(operator);
 }
 
-export function isTrim(operator: BinaryOperator): operator is TrimOperator {
-  return operator === '</' || operator === '>/';
+/** The operator as it is written. */
+export function operatorText({ operator, trims }: Binary): string {
+  return trims === true ? `${operator}/` : operator;
 }
 
 export function isSetOperator(operator: BinaryOperator): operator is SetOperator {

@@ -3,6 +3,7 @@ import { METRIC_NAME } from '../matcher.ts';
 import { compareText, formatDecimal, formatDuration, quote, quoteName } from '../text.ts';
 import {
   childrenOf,
+  operatorText,
   type Aggregation,
   type Binary,
   type Duration,
@@ -122,12 +123,13 @@ function headOf({ operator, grouping }: Aggregation): string {
   return `${operator} ${grouping.keeps ? 'by' : 'without'} ${listOf(grouping.labels)} `;
 }
 
-function operatorOf({ operator, returnsBool, matching, group }: Binary): string {
+function operatorOf(node: Binary): string {
+  const { returnsBool, matching, group } = node;
   const isShown =
     matching !== undefined && (matching.keeps || matching.labels.length > 0 || group !== undefined);
   const clause = isShown ? ` ${matching.keeps ? 'on' : 'ignoring'} ${listOf(matching.labels)}` : '';
   const side = group === undefined ? '' : ` group_${group.side} ${listOf(group.labels)}`;
-  return `${operator}${returnsBool ? ' bool' : ''}${clause}${side}`;
+  return `${operatorText(node)}${returnsBool ? ' bool' : ''}${clause}${side}`;
 }
 
 function listOf(labels: readonly string[]): string {

@@ -34,8 +34,6 @@ const PRECEDENCE: Readonly<Record<BinaryOperator, number>> = {
   '<=': 3,
   '>': 3,
   '>=': 3,
-  '</': 3,
-  '>/': 3,
   '+': 4,
   '-': 4,
   '*': 5,
@@ -44,7 +42,8 @@ const PRECEDENCE: Readonly<Record<BinaryOperator, number>> = {
   atan2: 5,
   '^': 6,
 };
-const OPERATOR = /[=!<>]=|[<>]\/|[-+*/%^<>]|(?:and|or|unless|atan2)(?![\w:])/iy;
+const OPERATOR = /[=!<>]=|[-+*/%^<>]|(?:and|or|unless|atan2)(?![\w:])/iy;
+const TRIM_OPERATOR = /[<>]\//y;
 /** The keywords that cannot be metric names. */
 const RESERVED = /^(?:bool|on|ignoring|group_left|group_right|atan2)$/i;
 const AGGREGATION_BODY = /\(|(?:by|without)(?![\w:])/iy;
@@ -105,13 +104,14 @@ class Parser {
       for (;;) {
         const operator = scanner.peek(OPERATOR)?.toLowerCase() as BinaryOperator | undefined;
         if (operator === undefined || PRECEDENCE[operator] < least) return left;
-        scanner.read(OPERATOR);
-        left = this.#measured(this.#binary(left, operator));
+        const trims = scanner.read(TRIM_OPERATOR) !== undefined;
+        if (!trims) scanner.read(OPERATOR);
+        left = this.#measured(this.#binary(left, operator, trims));
       }
     });
   }
 
-  #binary(left: Expression, operator: BinaryOperator): Binary {
+  #binary(left: Expression, operator: BinaryOperator, trims: boolean): Binary {
     const { scanner } = this;
     const returnsBool = scanner.acceptKeyword('bool') !== undefined;
     const clause = scanner.acceptKeyword('on', 'ignoring');
@@ -127,6 +127,7 @@ class Parser {
       kind: 'binary',
       position: left.position,
       operator,
+      ...(trims && { trims }),
       left,
       right,
       type,

@@ -3,6 +3,7 @@ import { METRIC_NAME } from '../matcher.ts';
 import { formatDecimal } from '../text.ts';
 import {
   isSetOperator,
+  operatorText,
   typeOf,
   type Binary,
   type Call,
@@ -47,7 +48,7 @@ export function treeJsonOf(node: Expression): object {
     case 'binary':
       return {
         type: 'binaryExpr',
-        op: node.operator,
+        op: operatorText(node),
         lhs: treeJsonOf(node.left),
         rhs: treeJsonOf(node.right),
         matching: matchingOf(node),

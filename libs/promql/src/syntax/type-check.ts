@@ -4,7 +4,6 @@ import { quote } from '../text.ts';
 import {
   isComparison,
   isSetOperator,
-  isTrim,
   typeOf,
   type Aggregation,
   type Binary,
@@ -48,6 +47,7 @@ export function checkAggregation({ operator, parameter, operand }: Aggregation):
 
 export function checkBinary({
   operator,
+  trims,
   left,
   right,
   returnsBool,
@@ -59,14 +59,15 @@ export function checkBinary({
   const fail = (message: string, at = position): never => {
     throw new ParseError(at, message);
   };
-  if (returnsBool && !isComparison(operator)) fail('bool modifier can only be used on comparison operators');
+  if (returnsBool && (trims === true || !isComparison(operator)))
+    fail('bool modifier can only be used on comparison operators');
   for (const side of [left, right])
     if (!isNumeric(side))
       fail('binary expression must contain only scalar and instant vector types', side.position);
+  if (type === 'scalar' && trims === true)
+    fail(`operator "${operator}/" not allowed between scalars: it trims native histograms`);
   if (type === 'scalar' && isComparison(operator) && !returnsBool)
     fail('comparisons between scalars must use BOOL modifier');
-  if (type === 'scalar' && isTrim(operator))
-    fail(`operator ${quote(operator)} not allowed between scalars: it trims native histograms`);
   const twice =
     matching?.keeps === true ? group?.labels.find((name) => matching.labels.includes(name)) : undefined;
   if (twice !== undefined) fail(`label ${quote(twice)} must not occur in ON and GROUP clause at once`);
