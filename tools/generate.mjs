@@ -6,7 +6,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { breakingChangesPage } from './breaks-reference.ts';
+import { breakingChangesPage, changedExportsPage } from './breaks-reference.ts';
 import { cliPage } from './cli-reference.ts';
 import { configurationPage, flagsModule, readConfiguration, variablesModule } from './configuration.ts';
 import { errorsPage } from './error-reference.ts';
@@ -88,6 +88,7 @@ async function derivedFiles() {
     [join(root, 'docs/reference/cli.md'), await cliPage()],
     [join(root, 'docs/reference/errors.md'), await errorsPage()],
     [join(root, 'docs/reference/breaking-changes.md'), breakingChangesPage()],
+    [join(root, 'docs/internals/changed-exports.md'), changedExportsPage()],
     [join(root, 'libs/internal/runtime/service/src/config/app-variables.ts'), variablesModule(read)],
     [join(root, 'libs/internal/operations/deployment/src/gen/app-flags.ts'), flagsModule(read)],
     [responseTypesPath, await responseTypesModule()],

@@ -91,7 +91,7 @@ test(
     await cluster.machine.stopAll();
 
     const [certificates = ''] = readBlocks('Plain manifests');
-    const upgradePage = readFileSync(join(ROOT, 'docs/operations/upgrade.md'), 'utf8');
+    const upgradePage = readFileSync(join(ROOT, 'docs/reference/older-releases.md'), 'utf8');
     const steps = [
       ...readBlocks('2.'),
       ...readBlocks('3.'),
