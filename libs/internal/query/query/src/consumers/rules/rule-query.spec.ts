@@ -2,6 +2,7 @@ import type { RuleQuery } from '@ringwatch/alerting/internal';
 import type { Missing } from '@ringwatch/replica';
 import { expect, test } from 'vitest';
 import { ask, QueryBench, reportOf } from '../../query-bench.suite.ts';
+import { histogramOf, submitSamples } from '../../sample-bench.suite.ts';
 import { runRuleQuery } from './rule-query.ts';
 
 function runWithGaps(expression: string, gaps: readonly object[], changes: Partial<RuleQuery> = {}) {
@@ -109,4 +110,20 @@ test('a query of a template that hangs fails only its annotation', async () => {
   const { samples, expansions } = await thread.run('rule', queryOf('1', 0, { rule: [text] }), signal);
   expect(samples).toHaveLength(1);
   expect(expansions.get('rule')?.get(text)?.outputs).toEqual([expect.stringContaining('time limit')]);
+});
+
+test('the input quota of a host counts a histogram as one series', async () => {
+  const bench = new QueryBench();
+  const timeMs = bench.now * 1_000;
+  const histogram = histogramOf(1, ...Array.from({ length: 100 }, () => 1));
+  const labelsOf = (path: number) => ({ __name__: 'latency', instance: 'a', path: String(path) });
+  await submitSamples(
+    bench,
+    Array.from({ length: 120 }, (_, path) => [labelsOf(path), timeMs, histogram] as const),
+  );
+  const query = { ...queryOf('sum(histogram_count(latency))', timeMs, {}), isolation: 'hosts' } as const;
+  expect(await runRuleQuery(query, bench.context())).toMatchObject({
+    samples: [{ value: 12_000 }],
+    truncatedHosts: [],
+  });
 });

@@ -2,6 +2,7 @@ import type { RunRuleQuery } from '@ringwatch/alerting';
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
 import { QueryBench, reportOf } from '../../query-bench.suite.ts';
+import { histogramOf, submitSamples } from '../../sample-bench.suite.ts';
 import { callRuleQuery, serveRuleQuery } from './peer-rule-query.ts';
 
 const { signal } = new AbortController();
@@ -30,4 +31,18 @@ test('a truncated response is a failure, not an empty result', async () => {
   await expect(callRuleQuery(call, query, systemClock, signal)).rejects.toMatchObject({
     code: 'unavailable',
   });
+});
+
+test('a histogram arrives whole from another broker, and templates see its count', async () => {
+  const bench = new QueryBench();
+  const histogram = histogramOf(-Infinity, 2, 3);
+  const timeMs = bench.now * 1_000;
+  await submitSamples(bench, [[{ __name__: 'latency', instance: 'a' }, timeMs, histogram]]);
+  const thread = bench.thread();
+  const run: RunRuleQuery = (query, until) => thread.run('rule', query, until);
+  const call = (wire: Buffer, until: AbortSignal) => serveRuleQuery(run, wire, systemClock, until);
+  const query = { expression: 'latency', timeMs, samplesMax: 10, templates };
+  const { samples, expansions } = await callRuleQuery(call, query, systemClock, signal);
+  expect(samples).toMatchObject([{ value: 5, histogram }]);
+  expect(expansions.get('Hot')?.get('{{ $value }}')?.outputs).toEqual(['5']);
 });
