@@ -1,47 +1,68 @@
-/** A native histogram in a sampled response: the message `prometheus.Histogram`, with float counts. */
+/**
+ * A native histogram in a sampled response: the message `prometheus.Histogram`. It has integer counts where
+ * possible, because Prometheus 3.5 fails a range selector over float counts from a sampled response.
+ */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import type { Buckets, Histogram } from '@ringwatch/promql/internal/histograms';
+import type { Histogram } from '@ringwatch/promql/internal/histograms';
 
 /** In the order of their codes. */
 const RESET_HINTS = ['unknown', 'reset', 'not_reset', 'gauge'] as const;
-const NEGATIVE_FIELDS = { spans: 8, counts: 10 };
-const POSITIVE_FIELDS = { spans: 11, counts: 13 };
+const FIELDS = {
+  negative: { spans: 8, deltas: 9, counts: 10 },
+  positive: { spans: 11, deltas: 12, counts: 13 },
+};
 
 /** A field of a series' message. The histograms of a series must be in time order. */
 export function encodeHistogramField(timeMs: number, histogram: Histogram): Uint8Array {
   const writer = new BinaryWriter().tag(4, WireType.LengthDelimited).fork();
-  writer.tag(2, WireType.Bit64).double(histogram.count);
+  const isInteger = hasIntegerCounts(histogram);
+  if (isInteger) writer.tag(1, WireType.Varint).uint64(histogram.count);
+  else writer.tag(2, WireType.Bit64).double(histogram.count);
   writer.tag(3, WireType.Bit64).double(histogram.sum);
   writer.tag(4, WireType.Varint).sint32(histogram.schema);
   writer.tag(5, WireType.Bit64).double(histogram.zeroThreshold);
-  writer.tag(7, WireType.Bit64).double(histogram.zeroCount);
-  writeBuckets(writer, NEGATIVE_FIELDS, histogram.negative);
-  writeBuckets(writer, POSITIVE_FIELDS, histogram.positive);
+  if (isInteger) writer.tag(6, WireType.Varint).uint64(histogram.zeroCount);
+  else writer.tag(7, WireType.Bit64).double(histogram.zeroCount);
+  for (const side of ['negative', 'positive'] as const) {
+    const { indexes, counts } = histogram[side];
+    writeSpans(writer, FIELDS[side].spans, indexes);
+    if (isInteger) writeDeltas(writer, FIELDS[side].deltas, counts);
+    else writeDoubles(writer, FIELDS[side].counts, counts);
+  }
   writer.tag(14, WireType.Varint).uint32(RESET_HINTS.indexOf(histogram.resetHint));
   writer.tag(15, WireType.Varint).int64(timeMs);
   writeDoubles(writer, 16, histogram.customBounds ?? []);
   return writer.join().finish();
 }
 
+/** Prometheus requires the buckets of an integer histogram to add up to its count. */
+function hasIntegerCounts({ count, zeroCount, negative, positive }: Histogram): boolean {
+  const counts = [zeroCount, ...Array.from(negative.counts), ...Array.from(positive.counts)];
+  const areWhole = [count, ...counts].every((value) => Number.isSafeInteger(value) && value >= 0);
+  return areWhole && counts.reduce((sum, value) => sum + value) === count;
+}
+
 /** A span is a run of consecutive indexes. Its offset is the distance from the end of the previous span. */
-function writeBuckets(
-  writer: BinaryWriter,
-  fields: typeof POSITIVE_FIELDS,
-  { indexes, counts }: Buckets,
-): void {
+function writeSpans(writer: BinaryWriter, field: number, indexes: ArrayLike<number>): void {
   let end = 0;
   for (let from = 0; from < indexes.length;) {
     const first = indexes[from] as number;
     let length = 1;
     while (indexes[from + length] === first + length) length++;
-    writer.tag(fields.spans, WireType.LengthDelimited).fork();
+    writer.tag(field, WireType.LengthDelimited).fork();
     writer.tag(1, WireType.Varint).sint32(first - end);
     writer.tag(2, WireType.Varint).uint32(length);
     writer.join();
     end = first + length;
     from += length;
   }
-  writeDoubles(writer, fields.counts, counts);
+}
+
+function writeDeltas(writer: BinaryWriter, field: number, counts: ArrayLike<number>): void {
+  if (counts.length === 0) return;
+  writer.tag(field, WireType.LengthDelimited).fork();
+  for (let i = 0; i < counts.length; i++) writer.sint64((counts[i] as number) - (counts[i - 1] ?? 0));
+  writer.join();
 }
 
 function writeDoubles(writer: BinaryWriter, field: number, values: ArrayLike<number>): void {
