@@ -118,6 +118,6 @@ test('no selector may name the label of parts', async () => {
     { kind: 'changes', limit: 1, lookbackMs: 1_000, selectors },
   ];
   const refusal = { code: 'invalid_argument', detail: expect.stringContaining('"~part", which is reserved') };
-  for (const request of requests) await expect(query(request), request.kind).rejects.toMatchObject(refusal);
+  for (const request of requests) await expect(query(request)).rejects.toMatchObject(refusal);
   await expect(deleteSeries(selector)).rejects.toMatchObject(refusal);
 });

@@ -39,8 +39,13 @@ test.each(['increase', 'rate'])('an aggregate refuses the %s of deltas, and name
 });
 
 test('Top-K ranks a histogram by its count, and deltas by their sum', async () => {
-  const { top } = await open();
+  const { bench, top } = await open();
+  const metadata = [{ name: 'latency', type: 'histogram', help: '', unit: '' } as const];
+  await Promise.all([
+    bench.benchOf('a').replica.writer.submitSamples({ hosts: [], metadata }),
+    bench.advance(0.002),
+  ]);
   expect(await top('latency', 'last')).toEqual([{ hostId: 'a', value: 542 }]);
-  expect(await top('latency', 'rate')).toEqual([{ hostId: 'a', value: expect.closeTo(1) }]);
+  expect(await top('latency')).toEqual([{ hostId: 'a', value: expect.closeTo(1) }]);
   expect(await top('sent_total')).toEqual([{ hostId: 'a', value: 2 }]);
 });
