@@ -203,29 +203,21 @@ const ROWS: readonly Row[] = [
     },
   },
   {
-    when: 'one native histogram arrives',
+    when: 'one invalid native histogram arrives',
     warning: /RingwatchNativeHistogramsDropped: .* sender 127\.0\.0\.1 .* such as latency_seconds/,
     async provoke(system) {
       await system.start();
-      const histogram = { ...sample('latency_seconds'), timesMs: [], values: [], hasHistogram: true };
-      expect(await system.write(sample('plain'), histogram)).toBe(204);
+      await sendInvalidHistogram(system, 'latency_seconds');
     },
   },
   {
-    when: 'an exponential histogram arrives',
-    warning: /RingwatchNativeHistogramsDropped: .* sender 127\.0\.0\.1 .* such as http\.duration/,
+    when: 'an exponential histogram is too old',
+    warning: /RingwatchNativeHistogramsDropped: .* sender 127\.0\.0\.1/,
     async provoke(system) {
       await system.start();
-      const metrics = [{ name: 'http.duration', exponentialHistogram: { dataPoints: [{ count: '1' }] } }];
+      const exponentialHistogram = { aggregationTemporality: 2, dataPoints: [{ timeUnixNano: '1' }] };
+      const metrics = [{ name: 'http.duration', exponentialHistogram }];
       await system.post('/otlp/v1/metrics', { resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
-    },
-  },
-  {
-    when: 'a delta counter arrives',
-    warning: /RingwatchDeltaMetricsDropped: .* sender 127\.0\.0\.1 .* such as http\.requests/,
-    async provoke(system) {
-      await system.start();
-      await sendDelta(system, 'http.requests');
     },
   },
   {
@@ -274,7 +266,7 @@ const ROWS: readonly Row[] = [
       await once(webhook.listen(0, '127.0.0.1'), 'listening');
       system.onClose(() => webhook.close());
       await system.start(`--webhook-url=http://127.0.0.1:${(webhook.address() as AddressInfo).port}`);
-      await sendDelta(system, 'any');
+      await sendInvalidHistogram(system, 'any');
     },
   },
   {
@@ -305,13 +297,12 @@ const ROWS: readonly Row[] = [
   },
 ];
 
-function sendDelta(system: WatchedBroker, name: string) {
-  const sum = {
-    aggregationTemporality: 1,
-    dataPoints: [{ asDouble: 1, timeUnixNano: `${Date.now()}000000` }],
-  };
-  return system.post('/otlp/v1/metrics', {
-    resourceMetrics: [{ scopeMetrics: [{ metrics: [{ name, sum }] }] }],
+function sendInvalidHistogram(system: WatchedBroker, name: string) {
+  return system.write(sample('plain'), {
+    ...sample(name),
+    timesMs: [],
+    values: [],
+    hasInvalidHistogram: true,
   });
 }
 
@@ -339,8 +330,10 @@ test(
     const system = new WatchedBroker();
     onTestFinished(() => system.close());
     await system.start();
-    expect(await system.cli('health', '--strict')).toEqual({ code: 0, output: 'all is well\n' });
-    await sendDelta(system, '<b>orders</b>');
+    await expect
+      .poll(() => system.cli('health', '--strict'), WAIT)
+      .toEqual({ code: 0, output: 'all is well\n' });
+    await sendInvalidHistogram(system, '<b>orders</b>');
     await expect.poll(() => system.warnings(), WAIT).not.toBe('');
     const warning = await system.warnings();
     expect(await system.cli('health')).toEqual({
@@ -359,6 +352,6 @@ test(
     await page.goto(gateway.http);
     expect(await page.locator('.system-banner').textContent()).toContain('such as <b>orders</b>');
     await page.getByRole('link', { name: 'Show the remedy' }).click();
-    await page.getByText('TEMPORALITY_PREFERENCE=cumulative').first().waitFor();
+    await page.getByText('histogramSchemaMax').first().waitFor();
   },
 );

@@ -6,7 +6,7 @@ import { certificateFlags } from '../certified.ts';
 import { appMain } from '../system.ts';
 import type { Trial } from './trial.ts';
 
-export async function startConfigSync({ folder }: Trial): Promise<ChildApp> {
+export async function startConfigSync({ folder }: Pick<Trial, 'folder'>): Promise<ChildApp> {
   const args = ['--http-port', '0', '--grpc-port', '0', '--data-dir', join(folder, 'config-sync')];
   args.push(...(await certificateFlags('config-sync', 'one')));
   return ChildApp.start({ main: appMain('config-sync'), args });

@@ -6,12 +6,14 @@ export interface WrittenSeries {
   /** Unix milliseconds, ascending. */
   readonly timesMs: readonly number[];
   readonly values: readonly number[];
-  /** Adds a native histogram without observations. */
-  readonly hasHistogram?: boolean;
+  /** Adds a native histogram whose count differs from the total of its buckets. */
+  readonly hasInvalidHistogram?: boolean;
 }
 
 /** The two tags, the length, the value, and a time of at most 7 bytes. */
 const SAMPLE_BYTES_MAX = 19;
+/** The field `count_int` of a histogram. */
+const COUNT_OF_ONE = Buffer.from([8, 1]);
 /** The tag of a Snappy literal whose length follows in four bytes. */
 const LONG_LITERAL = 63 << 2;
 
@@ -50,7 +52,7 @@ export async function remoteWrite(url: string, body: Buffer<ArrayBuffer>): Promi
 
 /** Encodes one series of a request. @param labels the result of {@link labelFields}. */
 export function seriesField(labels: Buffer, series: Omit<WrittenSeries, 'labels'>): Buffer {
-  const histograms = series.hasHistogram === true ? [field(4)] : [];
+  const histograms = series.hasInvalidHistogram === true ? [field(4, COUNT_OF_ONE)] : [];
   return field(1, labels, sampleFields(series), ...histograms);
 }
 

@@ -25,6 +25,7 @@ import {
   openFixture,
   WAIT,
 } from './read-back.ts';
+import { expectOtlpOfVersion10 } from './unfinalised-otlp.ts';
 import { expectPromotedAttribute, expectRetirementsAndRetentions } from './version-10-read-back.ts';
 import {
   expectConfiguration,
@@ -133,6 +134,7 @@ for (const one of CASES) {
         await expectDocuments(system, version8);
         await expectElection(system, brokers[0] as BrokerQueries);
       }
+      if (version10 !== undefined) await expectOtlpOfVersion10(system);
       const hasHint = (): boolean => system.output().includes(`ringwatch --broker ${system.broker} finalise`);
       await expect.poll(hasHint, { timeout: 10_000 }).toBe(UNFINALISED_RELEASES.has(id.release));
       expect(await system.stop()).toBe(0);

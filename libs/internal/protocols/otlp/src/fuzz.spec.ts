@@ -43,8 +43,8 @@ const VALUES: Readonly<Record<Scalar, readonly unknown[]>> = {
   bool: [true, false],
   double: [0, 0.1, -3, 1e-9, 1e300, Infinity, -Infinity, Number.NaN],
   uint32: [0, 0, 1, 2 ** 32 - 2],
-  sint32: [0, 0, 3, -5, 20, 2 ** 31 - 1, -(2 ** 31)],
-  uint64: [0n, 0n, 3n, 2n ** 64n - 1n],
+  sint32: [0, 0, 1, 3, 9, -1, -4, -5, 20, 2 ** 31 - 1, -(2 ** 31)],
+  uint64: [0n, 0n, 1n, 3n, 300n, 2n ** 40n, 2n ** 60n, 2n ** 64n - 1n],
   temporality: [0, 1, 1, 2, 2, 2, 9],
   int64: [0n, -(2n ** 63n), 2n ** 63n - 1n],
   sfixed64: [7n, -(2n ** 63n)],
@@ -60,6 +60,8 @@ function pick<T>(random: Random, values: readonly T[]): T {
 function generate(random: Random, type: MessageName = 'ExportRequest', depth = 1): ExportRequest {
   const fields = depth > 12 ? [] : Object.values(MESSAGES[type]);
   const alternatives = fields.filter(([, , rule]) => rule === 'oneof');
+  // An exponential histogram has the most ways to be invalid, so it is chosen more often.
+  alternatives.push(...alternatives.filter(([name]) => name === 'exponentialHistogram'));
   const chosen = alternatives.length > 0 ? pick(random, alternatives) : undefined;
   const message: Record<string, unknown> = {};
   for (const field of fields) {
@@ -75,8 +77,8 @@ function generate(random: Random, type: MessageName = 'ExportRequest', depth = 1
 /** Most random exponential points would be refused for their count or their zero threshold. */
 function makePlausible(point: DataPoint): object {
   const counts = [point.positive, point.negative].flatMap((side) => side?.bucketCounts ?? []);
-  const count = counts.reduce((sum, one) => sum + one, point.zeroCount ?? 0n);
-  return { ...point, count: BigInt.asUintN(64, count), zeroThreshold: 0.5 };
+  const count = counts.reduce((sum, one) => sum + one, 1n);
+  return { ...point, count: BigInt.asUintN(64, count), zeroCount: 1n, zeroThreshold: 0.5 };
 }
 
 /** The seed selects the cluster version and the settings. */
