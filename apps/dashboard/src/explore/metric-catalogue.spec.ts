@@ -11,6 +11,8 @@ const FAMILIES = {
 
 test.each([
   ['latency_bucket', 'Request duration', 'histogram_quantile(0.95, sum by (le) (rate(latency_bucket[5m])))'],
+  ['latency', 'Request duration', 'histogram_quantile(0.95, sum(rate(latency[5m])))'],
+  ['latency_count', 'Request duration', 'rate(latency_count[5m])'],
   ['requests_total', 'Handled requests', 'rate(requests_total[5m])'],
   ['thread_count', 'Threads', 'thread_count'],
   ['load1', 'Load average over 1 minute.', 'load1'],

@@ -1,6 +1,7 @@
 /** Joins the metric names with their metadata, and suggests a first query for each metric. */
 import { selectorOf } from '@ringwatch/host-measures';
 import { PROMETHEUS_API } from '../chart/prometheus-api.ts';
+import { probeKinds } from '../histograms/probe-kinds.ts';
 import { getJson } from '../live/rest.ts';
 import type { TimeSpan } from '../route.ts';
 import { AGENT_HELP } from './agent-help.ts';
@@ -21,6 +22,7 @@ export interface Catalogue {
 
 /** The gateway truncates a longer list, with a warning. */
 const METRICS_MAX = 50_000;
+const PROBE_TIMEOUT_MS = 10_000;
 /** The suffixes that cumulative series add to the name of their family. */
 const CUMULATIVE_SUFFIX = /_(total|bucket|count|sum)$/;
 
@@ -42,7 +44,24 @@ export function describeMetric(name: string, families: Families): QueryChoice {
   const stated = own?.[0]?.type ?? 'unknown';
   const type = stated === 'unknown' ? '' : stated;
   const help = own?.[0]?.help || AGENT_HELP.get(name) || '';
-  return { name, type, help, query: firstQuery(name, type) };
+  // The family of a classic histogram has no series of its own name.
+  const isNative = type === 'histogram' && families[name] !== undefined && !name.endsWith('_bucket');
+  return { name, type, help, query: isNative ? quantileQuery(name) : firstQuery(name, type) };
+}
+
+/** Checks the samples of a metric that looks like a gauge, because a sender may deliver no metadata. */
+export async function confirmQuery({ name, type, query }: QueryChoice, span: TimeSpan): Promise<string> {
+  if (query !== selectorOf(name) || AGENT_HELP.has(name) || type === 'gaugehistogram') return query;
+  // The query itself reports an outage.
+  const kinds = await probeKinds([name], [[]], span, AbortSignal.timeout(PROBE_TIMEOUT_MS)).catch(
+    () => undefined,
+  );
+  if (kinds?.get(name) === 'histogram') return quantileQuery(name);
+  return kinds?.get(name) === 'delta' ? firstQuery(name, 'counter') : query;
+}
+
+function quantileQuery(name: string): string {
+  return `histogram_quantile(0.95, sum(rate(${selectorOf(name)}[5m])))`;
 }
 
 function firstQuery(name: string, type: string): string {

@@ -9,6 +9,8 @@ const UNIT_KEEPING = [
   /^(?:sum|min|max|avg|last|quantile)(?:_over_time)?$/,
   /^(?:topk|bottomk|increase|i?delta|abs|clamp\w*|predict_linear|label_\w+)$/,
 ];
+/** The functions whose result has the unit of a histogram's observations. */
+const OBSERVATIONS = /^histogram_(?:quantile|avg|stddev)$/;
 const RATE_UNITS: Partial<Record<Unit, Unit>> = { bytes: 'bytes-per-second', seconds: 'percent' };
 const FILTERS = ['And', 'Unless', 'Eql', 'Neq', 'Gte', 'Gtr', 'Lte', 'Lss'];
 /** A conversion to percent, kilobytes or milliseconds, or a metric that is not in a base unit. */
@@ -68,6 +70,14 @@ function leadingName({ from, to }: SyntaxNode, text: string): string {
   return /^[\w:]*/.exec(text.slice(from, to))?.[0] ?? '';
 }
 
+function firstMetric(node: SyntaxNode, text: string): string {
+  const cursor = node.cursor();
+  while (cursor.name !== 'VectorSelector') {
+    if (!cursor.next() || cursor.from >= node.to) return '';
+  }
+  return leadingName(cursor.node, text);
+}
+
 function unitOfName(name: string): Unit | undefined {
   const unit = unitOf(name.replace(/_total$/, ''));
   return unit === 'number' ? undefined : unit;
@@ -79,8 +89,7 @@ function unitOfCall(node: SyntaxNode, text: string): Unit | undefined {
   const operands = node.getChild('FunctionCallBody')?.getChildren('Expr') ?? [];
   const vector = operands.find((operand) => operand.name !== 'NumberDurationLiteral');
   if (vector === undefined) return undefined;
-  if (name === 'histogram_quantile')
-    return unitOfName(/\b(\w+)_bucket\b/.exec(text.slice(vector.from, vector.to))?.[1] ?? '');
+  if (OBSERVATIONS.test(name)) return unitOfName(firstMetric(vector, text).replace(/_bucket$/, ''));
   const unit = unitOfNode(vector, text);
   if (!RATES.test(name)) return UNIT_KEEPING.some((pattern) => pattern.test(name)) ? unit : undefined;
   if (unit !== undefined) return RATE_UNITS[unit];

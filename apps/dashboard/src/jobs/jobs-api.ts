@@ -1,6 +1,8 @@
 /** Lists jobs and their metrics. Every function throws a `Problem`. */
 import type { JobLister } from '@ringwatch/dashboards/internal';
+import type { MetricKinds } from '@ringwatch/dashboards/internal/pages';
 import { callApi, isPartial } from '../chart/prometheus-api.ts';
+import { probeKinds } from '../histograms/probe-kinds.ts';
 import { SYSTEM_JOB } from '../system/system-job.ts';
 import type { TimeSpan } from '../route.ts';
 
@@ -25,6 +27,10 @@ export class SeriesLister implements JobLister {
 
   labelNames(selector: string): Promise<readonly string[]> {
     return this.#list('labels', [selector]);
+  }
+
+  metricKinds(names: readonly string[], matchers: readonly string[]): Promise<MetricKinds> {
+    return probeKinds(names, [matchers], this.span, this.signal);
   }
 
   labelValues(name: string, selectors: readonly string[]): Promise<readonly string[]> {

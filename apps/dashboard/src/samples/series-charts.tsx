@@ -27,9 +27,9 @@ const CHART_HEIGHT = 150;
 /** One chart per imported metric of a host, after an overview if the host runs node exporter. */
 export function SeriesCharts({ route, metrics, hasSystemCharts, children }: SeriesChartsProps): JSX.Element {
   const { range, find = '' } = route;
-  const { polled, byName, warnings, step, window } = metrics;
+  const { polled, byName, kinds, warnings, step, window } = metrics;
   const [count, setCount] = useState(CHARTS_PER_PAGE);
-  const queries = new SeriesQueries(byName, window);
+  const queries = new SeriesQueries(byName, window, kinds);
   const overview = hasSystemCharts ? [] : queries.overview();
   const names = [...byName.keys()].filter((name) => hasWords(find, [name])).sort(byRelevance);
   const chart = (shape: SeriesChart): JSX.Element => (

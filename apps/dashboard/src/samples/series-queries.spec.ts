@@ -45,6 +45,21 @@ test.each([
   expect([chart.unit, chart.queries[0]?.expr]).toEqual([unit, expr]);
 });
 
+test.each([
+  ['histogram', 'seconds', 'histogram_quantile(0.5, sum(rate(io_seconds{h="1"}[120s])))'],
+  ['delta', 'percent', 'rate(io_seconds{h="1"}[120s])'],
+  ['float', 'seconds', 'io_seconds{h="1"}'],
+] as const)('a metric of the kind %s is charted in the unit %s', (kind, unit, expr) => {
+  const own = new SeriesQueries(
+    new Map([['io_seconds', [['h="1"']]]]),
+    '120s',
+    new Map([['io_seconds', kind]]),
+  );
+  const chart = own.chartOf('io_seconds');
+  expect(chart.unit).toBe(unit);
+  expect(chart.queries[0]?.expr).toBe(expr);
+});
+
 test('the overview has only the charts whose metrics the host has', () => {
   expect(queries.overview().map(({ title }) => title)).toEqual(['Load']);
 });

@@ -1,4 +1,5 @@
-/** The charts of a host's imported series. Like Prometheus' conventions, they infer a type from the name. */
+/** The charts of a host's imported series. A type follows from a metric's kind, or else from its name. */
+import type { MetricKinds } from '@ringwatch/dashboards/internal/pages';
 import { MEASURES, selectorOf, sourceExpr, type Measure, type SourceMetrics } from '@ringwatch/host-measures';
 import type { QueryChartProps } from '../chart/query-chart.tsx';
 import type { ChartQuery } from '../chart/query-lines.ts';
@@ -29,26 +30,30 @@ export class SeriesQueries {
   constructor(
     private readonly metrics: HostMetrics['byName'],
     private readonly window: string,
+    private readonly kinds: MetricKinds = new Map(),
   ) {}
 
-  /** A gauge is drawn as it is, a counter as its rate, and a histogram as quantiles. */
+  /** A gauge is drawn as it is, a counter or delta as its rate, and a histogram as quantiles. */
   chartOf(name: string): SeriesChart {
     const [family, head] = [
       name.replace(HISTOGRAM_PART, ''),
       { id: `series:${name}`, title: shownName(name) },
     ];
-    if (name.endsWith('_bucket')) {
+    const kind = this.kinds.get(name);
+    if (kind === 'histogram' || name.endsWith('_bucket')) {
+      const sum = kind === 'histogram' ? 'sum' : 'sum by (le) ';
       const queries = QUANTILES.map((quantile) => ({
-        expr: `histogram_quantile(${quantile}, sum by (le) (${this.#rate(name)}))`,
+        expr: `histogram_quantile(${quantile}, ${sum}(${this.#rate(name)}))`,
         legend: `p${quantile * 100}`,
       }));
       return { ...head, note: 'quantiles', unit: unitOf(family), queries };
     }
     const isPart =
       this.metrics.has(`${family}_sum`) && this.metrics.has(`${family}_count`) && family !== name;
-    if (!isPart && !name.endsWith('_total'))
+    const isTotal = name.endsWith('_total');
+    if (!isPart && !isTotal && kind !== 'delta')
       return { ...head, unit: unitOf(name), queries: [{ expr: this.#value(name) }] };
-    const unit = name.endsWith('_count') ? 'per-second' : unitOf(isPart ? `${family}_total` : name);
+    const unit = name.endsWith('_count') ? 'per-second' : unitOf(isTotal ? name : `${family}_total`);
     return { ...head, note: 'rate', unit, queries: [{ expr: this.#rate(name) }] };
   }
 

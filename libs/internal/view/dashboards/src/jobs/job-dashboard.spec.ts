@@ -1,5 +1,17 @@
-import { compileMatcher, evaluate, MemorySource, parse, selectorsOf, type Labels } from '@ringwatch/promql';
+import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import {
+  compileMatcher,
+  evaluate,
+  parse,
+  selectorsOf,
+  type Labels,
+  type SelectRequest,
+  type Series,
+  type SeriesSource,
+} from '@ringwatch/promql';
+import { CUSTOM_SCHEMA, NO_BUCKETS, type Histogram } from '@ringwatch/promql/internal/histograms';
 import { expect, test } from 'vitest';
+import { findMetricKinds } from '../pages/metric-kinds.ts';
 import { checkDashboard, type Dashboard } from '../schema.ts';
 import { interpolateQuery } from '../variables/interpolate.ts';
 import { withMacros } from '../variables/macros.ts';
@@ -7,8 +19,8 @@ import { resolveVariables, scopeOf } from '../variables/resolve.ts';
 import { buildJobDashboard } from './job-dashboard.ts';
 import { discoverJob } from './job-profile.ts';
 
-/** A series and its increase per second. */
-type Counter = readonly [name: string, labels: Labels, perSecond: number];
+/** A series and its increase per second. A native histogram has the buckets of {@link timer}. */
+type Counter = readonly [name: string, labels: Labels, perSecond: number, form?: 'native'];
 
 const END_SECONDS = 600;
 const TIMING = { start: 0, end: END_SECONDS, step: 60, scrapeInterval: 60 };
@@ -34,27 +46,55 @@ function byStatus(
   return statuses.split(' ').flatMap((status, at) => make({ [label]: status }, at === 0 ? 8 : 1));
 }
 
-async function generate(counters: readonly Counter[], job = 'api') {
-  const source = new MemorySource();
-  const all = [job, 'other'].flatMap((each) =>
-    counters.map(([name, own, perSecond]) => {
-      const labels: Labels = { __name__: name, job: each, instance: 'web:80', ...own };
-      source.add(
-        labels,
-        Array.from({ length: 11 }, (_, i) => [i * 60_000, i * 60 * perSecond] as const),
-      );
-      return labels;
-    }),
-  );
-  const select = (selector: string): Labels[] => {
-    const matchers = selectorsOf(parse(selector))[0]!.matchers;
-    return all.filter((labels) =>
+function nativeHistogram(count: number): Histogram {
+  return {
+    schema: CUSTOM_SCHEMA,
+    customBounds: [0.1, 0.3],
+    count,
+    sum: 0.2 * count,
+    zeroThreshold: 0,
+    zeroCount: 0,
+    positive: { indexes: [1], counts: [count] },
+    negative: NO_BUCKETS,
+    resetHint: 'unknown',
+  };
+}
+
+function toSeries([name, own, perSecond, form]: Counter, job: string): Series {
+  const timestamps = Float64Array.from({ length: 11 }, (_, i) => i * 60_000);
+  const values = timestamps.map((timeMs) => (timeMs / 1_000) * perSecond);
+  const labels = { __name__: name, job, instance: 'web:80', ...own };
+  return { labels, timestamps, values, ...(form && { histograms: Array.from(values, nativeHistogram) }) };
+}
+
+/** @param laterSeconds the time from the last sample to the end of the displayed time. */
+async function generate(counters: readonly Counter[], job = 'api', laterSeconds = 0) {
+  const all = [job, 'other'].flatMap((each) => counters.map((counter) => toSeries(counter, each)));
+  const filter = (matchers: SelectRequest['matchers']): Series[] =>
+    all.filter(({ labels }) =>
       matchers.every((matcher) => compileMatcher(matcher)(labels[matcher.name] ?? '')),
     );
+  const source: SeriesSource = {
+    async *select({ matchers }) {
+      yield filter(matchers);
+    },
+  };
+  const select = (selector: string): Labels[] =>
+    filter(selectorsOf(parse(selector))[0]!.matchers).map(({ labels }) => labels);
+  const probe = async (expr: string): Promise<QuerySeries[]> => {
+    const { value } = await evaluate(parse(expr), { source, time: (END_SECONDS + laterSeconds) * 1_000 });
+    if (value.type !== 'vector') return [];
+    return value.series.map(({ labels, values }) => ({ metric: labels, values: [[0, String(values[0])]] }));
   };
   const profile = await discoverJob(job, {
     metricNames: async (selector) => select(selector).map((labels) => labels['__name__']!),
     labelNames: async (selector) => select(selector).flatMap((labels) => Object.keys(labels)),
+    metricKinds: (names, matchers) =>
+      findMetricKinds(names, {
+        alternatives: [matchers],
+        rangeSeconds: END_SECONDS + laterSeconds,
+        evaluate: probe,
+      }),
   });
   const dashboard = checkDashboard(JSON.parse(JSON.stringify(buildJobDashboard(profile))));
   const variables = await resolveVariables(dashboard.variables!, new Map(), TIMING, async ({ expr }) =>
@@ -109,6 +149,49 @@ test.each([
   const counts = byStatus(status, statuses, (labels, rate) => [[counter, labels, rate]]);
   const { results } = await generate([...counts, ...timer(family, {}, 10)]);
   expect(results).toMatchObject({ Requests: [10], Errors: [0.1], 'p95 latency': [0.29] });
+});
+
+const HTTP_TIMER = 'http_server_request_duration_seconds';
+const NATIVE_TIMERS = byStatus('code', '200 404 500', (labels, rate) => [
+  [HTTP_TIMER, { ...labels, route: '/' }, rate, 'native'],
+]);
+
+test.each([
+  ['alone', [], 0],
+  ['that ended an hour ago', [], 3_600],
+  [
+    'beside its classic form',
+    byStatus('code', '200 404 500', (labels, rate) => timer(HTTP_TIMER, { ...labels, route: '/' }, rate)),
+    0,
+  ],
+])('a native histogram %s gives the rate, errors and latency', async (_, classic, laterSeconds) => {
+  const { dashboard, results } = await generate([...NATIVE_TIMERS, ...classic], 'api', laterSeconds);
+  expect(results).toMatchObject({
+    Requests: [10],
+    Errors: [0.1],
+    Latency: [0.2, 0.29, 0.298],
+    'Busiest operations': [10, 0.1, 0.29],
+    Instances: [10, 0.1, 0.29],
+  });
+  expect(rowTitles(dashboard)).toEqual(['HTTP requests', 'Targets']);
+  expect(dashboard.variables![1]!.expr).toBe(`${HTTP_TIMER}{job="$job"}`);
+});
+
+test('the samples tell native histograms and deltas from gauges', async () => {
+  const { dashboard, results } = await generate([
+    [HTTP_TIMER, {}, 1],
+    ['jvm_gc_duration_seconds', {}, 1, 'native'],
+    ['orders', { __temporality__: 'delta' }, 1],
+    ['wait_seconds', {}, 1, 'native'],
+    ['work_seconds', { __temporality__: 'delta' }, 1, 'native'],
+  ]);
+  expect(dashboard.rows.at(-1)!.panels.map(({ title }) => title)).toEqual([
+    HTTP_TIMER,
+    'Rate of orders',
+    'p95 of wait_seconds',
+    'p95 of work_seconds',
+  ]);
+  expect(results).toMatchObject({ 'Time in garbage collection': [0.2], 'p95 of wait_seconds': [0.29] });
 });
 
 test("Micrometer's default timer has a mean, and no errors are a share of zero", async () => {

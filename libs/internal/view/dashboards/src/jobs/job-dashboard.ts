@@ -3,7 +3,7 @@
  * name such as `$instance` or `a"b` stays text.
  */
 import type { Dashboard, PanelQuery, Row, Style } from '../schema.ts';
-import { PROCESS_MEASURES, RUNTIME_METRIC } from './conventions.ts';
+import { PROCESS_MEASURES } from './conventions.ts';
 import {
   chart,
   placeCharts,
@@ -13,7 +13,14 @@ import {
   type Column,
   type UnplacedPanel,
 } from './job-panels.ts';
-import type { JobProfile, Requests, Timer } from './job-profile.ts';
+import {
+  listOwnFamilies,
+  OTHER_METRICS_MAX,
+  storedNameOf,
+  type JobProfile,
+  type Requests,
+  type Timer,
+} from './job-profile.ts';
 import { JobQueries, sumOf } from './job-queries.ts';
 import { hasMachines, machinesRow } from './machines-row.ts';
 
@@ -21,11 +28,9 @@ export const INSTANCE_VARIABLE = 'instance';
 
 const TITLE_LENGTH_MAX = 200;
 const OPERATIONS_MAX = 50;
-const OTHER_METRICS_MAX = 12;
 const HEIGHT = { stat: 3, chart: 7, table: 5 };
 const QUANTILES = [0.5, 0.95, 0.99];
 const BY_INSTANCE = ['instance'];
-const HISTOGRAM_PART = /_(?:bucket|sum|count)$/;
 const STATE: Style = {
   cell: 'colour',
   mappings: [
@@ -35,13 +40,12 @@ const STATE: Style = {
 };
 const MATCHERS = ['job="$job"', `instance=~"$${INSTANCE_VARIABLE}"`];
 const RATE_WINDOW = '$__rate_interval';
-const QUERIES = new JobQueries(MATCHERS, RATE_WINDOW);
 
 export function buildJobDashboard(profile: JobProfile): Dashboard {
-  const { job, metrics, requests } = profile;
+  const { job, metrics, kinds, requests } = profile;
   const rows = listRows(profile).filter(({ panels }) => panels.length > 0);
   // Listing the instances of one metric reads less than listing those of the whole job.
-  const listed = metrics.has('up') ? 'up' : (requests[0]?.counter ?? '');
+  const listed = metrics.has('up') ? 'up' : storedNameOf(requests[0]?.counter ?? '', kinds);
   return {
     title: `Job ${job.slice(0, TITLE_LENGTH_MAX).toWellFormed()}`,
     tags: ['job'],
@@ -64,30 +68,35 @@ export function buildJobDashboard(profile: JobProfile): Dashboard {
 
 function listRows(profile: JobProfile): Row[] {
   const { metrics, requests } = profile;
-  const served = requests.map((each) => requestsRow(each));
+  const queries = new JobQueries(profile, MATCHERS, RATE_WINDOW);
+  const served = requests.map((each) => requestsRow(each, queries));
   if (!hasMachines(metrics))
-    return [...served, targetsRow(profile), processRow(profile), otherMetricsRow(profile)];
-  // The exporter's own process is of no interest, and each machine's page has the exporter's other metrics.
-  const others = new Set([...metrics].filter((name) => !name.startsWith('node_')));
+    return [
+      ...served,
+      targetsRow(profile, queries),
+      processRow(profile, queries),
+      otherMetricsRow(profile, queries),
+    ];
+  // The exporter's own process is of no interest.
   return [
     machinesRow(metrics, MATCHERS, RATE_WINDOW),
     ...served,
-    targetsRow(profile),
-    ...(requests.length > 0 ? [processRow(profile)] : []),
-    otherMetricsRow({ ...profile, metrics: others }),
+    targetsRow(profile, queries),
+    ...(requests.length > 0 ? [processRow(profile, queries)] : []),
+    otherMetricsRow(profile, queries),
   ];
 }
 
-function requestsRow(requests: Requests): Row {
+function requestsRow(requests: Requests, queries: JobQueries): Row {
   const { protocol, counter, statusLabel, timer } = requests;
   const rate: PanelQuery =
     statusLabel === undefined
-      ? { expr: QUERIES.rate(counter), legend: 'all' }
-      : { expr: QUERIES.rate(counter, [statusLabel]), legend: `{{${statusLabel}}}` };
+      ? { expr: queries.rate(counter), legend: 'all' }
+      : { expr: queries.rate(counter, [statusLabel]), legend: `{{${statusLabel}}}` };
   const charts = [
     chart(statusLabel === undefined ? 'Request rate' : 'Request rate by status', 'reqps', [rate]),
   ];
-  const errors = QUERIES.errorShare(requests);
+  const errors = queries.errorShare(requests);
   if (errors !== undefined)
     charts.push(
       chart('Error share', 'percentunit', [{ expr: errors, legend: 'server errors' }], {
@@ -95,29 +104,29 @@ function requestsRow(requests: Requests): Row {
         softMax: 0.01,
       }),
     );
-  if (timer !== undefined) charts.push(chart('Latency', timer.unit, latencyQueries(timer)));
+  if (timer !== undefined) charts.push(chart('Latency', timer.unit, latencyQueries(timer, queries)));
   const panels = placeLines([
-    [HEIGHT.stat, QUERIES.figures(requests).map((figure) => stat(figure))],
+    [HEIGHT.stat, queries.figures(requests).map((figure) => stat(figure))],
     [HEIGHT.chart, charts],
-    [HEIGHT.table, operationTables(requests)],
+    [HEIGHT.table, operationTables(requests, queries)],
   ]);
   return { title: `${protocol.title} requests`, panels };
 }
 
-function latencyQueries({ family, hasBuckets }: Timer): PanelQuery[] {
-  if (!hasBuckets) return [{ expr: QUERIES.mean(family), legend: 'mean' }];
+function latencyQueries({ family, hasBuckets }: Timer, queries: JobQueries): PanelQuery[] {
+  if (!hasBuckets) return [{ expr: queries.mean(family), legend: 'mean' }];
   return QUANTILES.map((quantile) => ({
-    expr: QUERIES.quantile(family, quantile),
+    expr: queries.quantile(family, quantile),
     legend: `p${quantile * 100}`,
   }));
 }
 
-function operationTables(requests: Requests): UnplacedPanel[] {
+function operationTables(requests: Requests, queries: JobQueries): UnplacedPanel[] {
   const { counter, operationLabels: by, timer } = requests;
   if (by.length === 0) return [];
   // A path label may have a value for each id in a URL.
-  const busiest = `topk(${OPERATIONS_MAX}, ${QUERIES.rate(counter, by)})`;
-  const figures = QUERIES.figures({ ...requests, timer: timer?.hasOperations ? timer : undefined }, by);
+  const busiest = `topk(${OPERATIONS_MAX}, ${queries.rate(counter, by)})`;
+  const figures = queries.figures({ ...requests, timer: timer?.hasOperations ? timer : undefined }, by);
   const columns = figures.map((figure, at) => ({
     ...figure,
     expr: at === 0 ? busiest : `(${figure.expr}) and ${busiest}`,
@@ -126,12 +135,12 @@ function operationTables(requests: Requests): UnplacedPanel[] {
 }
 
 /** A job that pushes its metrics has no `up`. */
-function targetsRow({ metrics, requests }: JobProfile): Row {
+function targetsRow({ metrics, requests }: JobProfile, queries: JobQueries): Row {
   const columnOf = (name: string, column: Omit<Column, 'expr'>, prefix = ''): Column[] =>
-    metrics.has(name) ? [{ ...column, expr: `${prefix}min by (instance) (${QUERIES.select(name)})` }] : [];
+    metrics.has(name) ? [{ ...column, expr: `${prefix}min by (instance) (${queries.select(name)})` }] : [];
   const columns = [
-    ...(metrics.has('up') ? [stateColumn(metrics)] : []),
-    ...requests.slice(0, 1).flatMap((first) => QUERIES.figures(first, BY_INSTANCE)),
+    ...(metrics.has('up') ? [stateColumn(metrics, queries)] : []),
+    ...requests.slice(0, 1).flatMap((first) => queries.figures(first, BY_INSTANCE)),
     ...columnOf('process_start_time_seconds', { title: 'Uptime', unit: 's' }, 'time() - '),
     ...columnOf('scrape_duration_seconds', { title: 'Scrape time', unit: 's' }),
     ...columnOf('scrape_samples_scraped', { title: 'Samples' }),
@@ -144,34 +153,30 @@ function targetsRow({ metrics, requests }: JobProfile): Row {
 }
 
 /** The `up` of a check is 1 even if the check fails. */
-function stateColumn(metrics: JobProfile['metrics']): Column {
+function stateColumn(metrics: JobProfile['metrics'], queries: JobQueries): Column {
   const names = metrics.has('probe_success') ? ['probe_success', 'up'] : ['up'];
-  const state = names.map((name) => QUERIES.select(name)).join(' or ');
+  const state = names.map((name) => queries.select(name)).join(' or ');
   return { title: 'State', style: STATE, expr: `min by (instance) (${state})` };
 }
 
-function processRow({ metrics }: JobProfile): Row {
+function processRow({ metrics }: JobProfile, queries: JobQueries): Row {
   const charts = PROCESS_MEASURES.flatMap(({ title, unit, metrics: candidates }) => {
     const found = candidates.find(({ name }) => metrics.has(name));
     if (found === undefined) return [];
     const { name, isCounter, matchers = [] } = found;
     const expr = isCounter
-      ? QUERIES.rate(name, BY_INSTANCE, ...matchers)
-      : sumOf(QUERIES.select(name, ...matchers), BY_INSTANCE);
+      ? queries.rate(name, BY_INSTANCE, ...matchers)
+      : sumOf(queries.select(name, ...matchers), BY_INSTANCE);
     return [chart(title, unit, [{ expr, legend: '{{instance}}' }])];
   });
   return { title: 'Process', panels: placeCharts(charts, HEIGHT.chart) };
 }
 
-function otherMetricsRow({ metrics, requests }: JobProfile): Row {
+function otherMetricsRow(profile: JobProfile, queries: JobQueries): Row {
+  const { metrics, requests } = profile;
   const shown = new Set(requests.flatMap(({ counter, timer }) => [counter, timer?.family]));
-  const familyOf = (name: string): string => {
-    const family = name.replace(HISTOGRAM_PART, '');
-    return metrics.has(`${family}_sum`) && metrics.has(`${family}_count`) ? family : name;
-  };
-  const families = new Set([...metrics].filter((name) => !RUNTIME_METRIC.test(name)).map(familyOf));
-  const names = [...families].filter((name) => !shown.has(name));
-  const charts = names.slice(0, OTHER_METRICS_MAX).map((name) => metricChart(name, metrics));
+  const names = listOwnFamilies(metrics).filter((name) => !shown.has(name));
+  const charts = names.slice(0, OTHER_METRICS_MAX).map((name) => metricChart(name, profile, queries));
   const isTruncated = names.length > OTHER_METRICS_MAX;
   const title = isTruncated
     ? `Other metrics: the first ${OTHER_METRICS_MAX} of ${names.length}`
@@ -180,17 +185,18 @@ function otherMetricsRow({ metrics, requests }: JobProfile): Row {
 }
 
 /** A gauge is not aggregated, because its sum may have no meaning. */
-function metricChart(name: string, metrics: ReadonlySet<string>): UnplacedPanel {
+function metricChart(name: string, { metrics, kinds }: JobProfile, queries: JobQueries): UnplacedPanel {
   const unit = unitOf(name.replace(/_total$/, ''));
   const perInstance = (expr: string): PanelQuery[] => [{ expr, legend: '{{instance}}' }];
   if (metrics.has(`${name}_sum`) && metrics.has(`${name}_count`)) {
     if (!metrics.has(`${name}_bucket`))
-      return chart(`Mean of ${name}`, unit, perInstance(QUERIES.mean(name, BY_INSTANCE)));
-    return chart(`p95 of ${name}`, unit, perInstance(QUERIES.quantile(name, 0.95, BY_INSTANCE)));
+      return chart(`Mean of ${name}`, unit, perInstance(queries.mean(name, BY_INSTANCE)));
+    return chart(`p95 of ${name}`, unit, perInstance(queries.quantile(name, 0.95, BY_INSTANCE)));
   }
-  if (!name.endsWith('_total')) return chart(name, unit, [{ expr: QUERIES.select(name) }]);
+  const isCounted = name.endsWith('_total') || kinds.get(name) === 'delta';
+  if (!isCounted) return chart(name, unit, [{ expr: queries.select(name) }]);
   const rateUnit = { bytes: 'binBps', s: 'percentunit' }[unit] ?? 'perSecond';
-  return chart(`Rate of ${name}`, rateUnit, perInstance(QUERIES.rate(name, BY_INSTANCE)));
+  return chart(`Rate of ${name}`, rateUnit, perInstance(queries.rate(name, BY_INSTANCE)));
 }
 
 function unitOf(name: string): string {

@@ -1,11 +1,14 @@
 /** Finds out which conventions the metrics of a job follow. */
 import { promqlString, selectorOf } from '@ringwatch/host-measures';
-import { PROTOCOLS, type Protocol } from './conventions.ts';
+import type { MetricKinds } from '../pages/metric-kinds.ts';
+import { PROCESS_MEASURES, PROTOCOLS, RUNTIME_METRIC, type Protocol } from './conventions.ts';
+import { hasMachines } from './machines-row.ts';
 
 /** Lists names among the series of a selector. */
 export interface JobLister {
   metricNames(selector: string): Promise<readonly string[]>;
   labelNames(selector: string): Promise<readonly string[]>;
+  metricKinds(names: readonly string[], matchers: readonly string[]): Promise<MetricKinds>;
 }
 
 export interface Timer {
@@ -29,15 +32,23 @@ export interface Requests {
 
 export interface JobProfile {
   readonly job: string;
+  /** The names that have series. */
+  readonly stored: ReadonlySet<string>;
+  /** Also has the `_count`, `_sum` and `_bucket` of each native histogram, which `JobQueries` translates. */
   readonly metrics: ReadonlySet<string>;
+  /** The kinds of the metrics that the dashboard may show. */
+  readonly kinds: MetricKinds;
   readonly requests: readonly Requests[];
 }
 
 /** Other names could contain a reference to a variable, and follow no convention. */
 const PLAIN_METRIC = /^[A-Za-z_][\w:]{0,199}$/;
 
+const HISTOGRAM_PART = /_(?:bucket|sum|count)$/;
+export const OTHER_METRICS_MAX = 12;
+
 /**
- * Makes one listing of metric names, and at most two of label names per protocol.
+ * Makes one listing of metric names, one request for kinds, and at most two listings of labels per protocol.
  * @param narrowing further matchers, such as those of one host.
  */
 export async function discoverJob(
@@ -47,11 +58,46 @@ export async function discoverJob(
 ): Promise<JobProfile> {
   const matchers = [`job=${promqlString(job)}`, ...narrowing];
   const names = await lister.metricNames(`{${matchers.join(', ')}}`);
-  const metrics = new Set(names.filter((name) => PLAIN_METRIC.test(name)).sort());
+  const stored = new Set(names.filter((name) => PLAIN_METRIC.test(name)).sort());
+  const kinds = await lister.metricKinds(listShowable(stored), matchers);
+  const histograms = [...stored].filter((name) => kinds.get(name) === 'histogram');
+  const parts = histograms.flatMap((name) => [`${name}_count`, `${name}_sum`, `${name}_bucket`]);
+  const metrics = new Set([...stored, ...parts]);
   const labelsOf = async (name: string | undefined): Promise<readonly string[]> =>
-    name === undefined ? [] : lister.labelNames(selectorOf(name, ...matchers));
+    name === undefined ? [] : lister.labelNames(selectorOf(storedNameOf(name, kinds), ...matchers));
   const requests = await Promise.all(PROTOCOLS.map((protocol) => findRequests(protocol, metrics, labelsOf)));
-  return { job, metrics, requests: requests.filter((found) => found !== undefined) };
+  return { job, stored, metrics, kinds, requests: requests.filter((found) => found !== undefined) };
+}
+
+/** Returns the native histogram that a `_count`, `_sum` or `_bucket` stands for, or else the name itself. */
+export function storedNameOf(name: string, kinds: MetricKinds): string {
+  const family = name.replace(HISTOGRAM_PART, '');
+  return kinds.get(family) === 'histogram' ? family : name;
+}
+
+/** Lists the application's own metrics, with one name for each histogram or summary. */
+export function listOwnFamilies(metrics: ReadonlySet<string>): string[] {
+  // Each machine's page has the other metrics of node exporter.
+  const isExporter = hasMachines(metrics);
+  const isOwn = (name: string): boolean =>
+    !RUNTIME_METRIC.test(name) && !(isExporter && name.startsWith('node_'));
+  const familyOf = (name: string): string => {
+    const family = name.replace(HISTOGRAM_PART, '');
+    return metrics.has(`${family}_sum`) && metrics.has(`${family}_count`) ? family : name;
+  };
+  return [...new Set([...metrics].filter(isOwn).map(familyOf))];
+}
+
+/** Lists the names whose kind matters. The kinds of all names would need a read of the whole job. */
+function listShowable(stored: ReadonlySet<string>): string[] {
+  const timers = PROTOCOLS.flatMap((protocol) => protocol.timers);
+  const totals = PROCESS_MEASURES.flatMap(({ metrics }) => metrics.map(({ name }) => name));
+  // The timer and the counter of each protocol are no "other metrics".
+  const own = listOwnFamilies(stored).slice(0, OTHER_METRICS_MAX + 2 * PROTOCOLS.length);
+  return [...stored].filter(
+    (name) =>
+      own.includes(name) || totals.includes(`${name}_sum`) || timers.some((timer) => timer.test(name)),
+  );
 }
 
 async function findRequests(

@@ -1,6 +1,6 @@
 /** Writes the PromQL of a job's figures. */
 import { promqlString, selectorOf } from '@ringwatch/host-measures';
-import type { JobProfile, Requests, Timer } from './job-profile.ts';
+import { storedNameOf, type JobProfile, type Requests, type Timer } from './job-profile.ts';
 
 export interface Figure {
   readonly title: string;
@@ -16,6 +16,7 @@ export class JobQueries {
    * @param window the range of a rate.
    */
   constructor(
+    private readonly profile: JobProfile,
     private readonly matchers: readonly string[],
     private readonly window: string,
   ) {}
@@ -24,8 +25,18 @@ export class JobQueries {
     return selectorOf(name, ...this.matchers, ...more);
   }
 
+  /** `rate` also suits deltas, whereas `irate` does not. */
+  #seriesRate(name: string, ...more: string[]): string {
+    return `rate(${this.select(name, ...more)}[${this.window}])`;
+  }
+
+  /** A series that is sent both as a native and as a classic histogram counts once. */
   rate(name: string, by: readonly string[] = [], ...more: string[]): string {
-    return sumOf(`rate(${this.select(name, ...more)}[${this.window}])`, by);
+    const classic = this.#seriesRate(name, ...more);
+    const family = storedNameOf(name, this.profile.kinds);
+    if (family === name) return sumOf(classic, by);
+    const native = `histogram${name.slice(family.length)}(${this.#seriesRate(family, ...more)})`;
+    return sumOf(this.profile.stored.has(name) ? `${native} or ${classic}` : native, by);
   }
 
   /** Returns undefined without a status label. A time without requests has no value. */
@@ -39,7 +50,11 @@ export class JobQueries {
 
   /** The comparison removes the NaN of a time without observations. */
   quantile(family: string, quantile: number, by: readonly string[] = []): string {
-    return `histogram_quantile(${quantile}, ${this.rate(`${family}_bucket`, ['le', ...by])}) >= 0`;
+    const { kinds, stored } = this.profile;
+    const sums: string[] = [];
+    if (kinds.get(family) === 'histogram') sums.push(sumOf(this.#seriesRate(family), by));
+    if (stored.has(`${family}_bucket`)) sums.push(sumOf(this.#seriesRate(`${family}_bucket`), ['le', ...by]));
+    return sums.map((sum) => `histogram_quantile(${quantile}, ${sum}) >= 0`).join(' or ');
   }
 
   mean(family: string, by: readonly string[] = []): string {
@@ -69,5 +84,5 @@ export function sumOf(expr: string, by: readonly string[]): string {
 export function headlineFigures(profile: JobProfile, matchers: readonly string[], window: string): Figure[] {
   const [requests] = profile.requests;
   if (requests === undefined) return [];
-  return new JobQueries([`job=${promqlString(profile.job)}`, ...matchers], window).figures(requests);
+  return new JobQueries(profile, [`job=${promqlString(profile.job)}`, ...matchers], window).figures(requests);
 }
