@@ -16,9 +16,10 @@ export function earlierSteps(steps: Steps, seconds: number): Steps {
 
 /** Moves the samples of the compared period to the displayed period. */
 export function moveForward(result: QueryResult, seconds: number): QueryResult {
-  const series = result.series.map(({ metric, values }) => ({
+  const series = result.series.map(({ metric, values, histograms }) => ({
     metric,
     values: values.map(([time, value]) => [time + seconds, value] as const),
+    ...(histograms && { histograms: histograms.map(([time, value]) => [time + seconds, value] as const) }),
   }));
   return omitFuture({ ...result, series });
 }

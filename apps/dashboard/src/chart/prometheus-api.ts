@@ -1,5 +1,5 @@
 /** The client for the gateway's Prometheus API. */
-import type { Steps } from '@ringwatch/dashboards/internal/pages';
+import { filterSamples, hasSamples, type Steps } from '@ringwatch/dashboards/internal/pages';
 import { seriesOfResult, type QueryData, type QuerySeries } from '@ringwatch/kernel/internal/text';
 import { request } from '../live/rest.ts';
 import { presentSeconds } from '../live/server-clock.ts';
@@ -58,8 +58,8 @@ export async function queryRange(
 /** The API evaluates future steps too. A gauge then repeats its last sample, and a rate sinks to zero. */
 export function omitFuture(result: QueryResult, present = presentSeconds()): QueryResult {
   const series = result.series
-    .map(({ metric, values }) => ({ metric, values: values.filter(([time]) => time <= present) }))
-    .filter(({ values }) => values.length > 0);
+    .map((each) => filterSamples(each, (time) => time <= present))
+    .filter(hasSamples);
   return { ...result, series };
 }
 

@@ -9,6 +9,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { stepFor } from '@ringwatch/dashboards/internal/pages';
+import { warnOfCounts } from '../histograms/histogram-counts.ts';
 import type { TimeSpan } from '../route.ts';
 import { ChartCard } from './chart-card.tsx';
 import { SERIES_MAX, type ChartShape } from './chart-shape.ts';
@@ -93,7 +94,10 @@ export function ResultsChart(props: ResultsChartProps): JSX.Element {
       queries={expressions}
     >
       {children}
-      <QueryNotes polled={polled} warnings={warningsOf(value?.results, value?.earlier)} />
+      <QueryNotes
+        polled={polled}
+        warnings={[...warningsOf(value?.results, value?.earlier), ...warnOfCounts(value?.results)]}
+      />
     </ChartCard>
   );
 }

@@ -1,5 +1,6 @@
 /** Converts the results of range queries to the lines of a chart. */
 import { chartedHosts } from '../alerts/charted-hosts.ts';
+import { withCounts } from '../histograms/histogram-counts.ts';
 import type { ChartPoints, SeriesShape } from './chart-shape.ts';
 import type { Labels, QueryResult, Sample, Steps } from './prometheus-api.ts';
 import { seriesNames } from './promql-text.ts';
@@ -88,9 +89,9 @@ interface PairedSeries {
 function pairSeries(result: QueryResult, earlier: QueryResult | undefined): PairedSeries[] {
   const keyOf = (metric: Labels): string => JSON.stringify(metric, Object.keys(metric).sort());
   const pairs = new Map<string, PairedSeries>();
-  for (const { metric, values } of result.series)
+  for (const { metric, values } of result.series.map(withCounts))
     pairs.set(keyOf(metric), { metric, values, earlierValues: [] });
-  for (const { metric, values } of earlier?.series ?? [])
+  for (const { metric, values } of earlier?.series.map(withCounts) ?? [])
     pairs.set(keyOf(metric), { metric, values: [], ...pairs.get(keyOf(metric)), earlierValues: values });
   return [...pairs.values()];
 }

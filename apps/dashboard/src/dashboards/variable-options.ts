@@ -1,6 +1,7 @@
 /** Lists the options of a dashboard's variables. */
 import { listingLimitOf, seriesText, type Variable } from '@ringwatch/dashboards';
 import { callApi, isPartial, queryInstant } from '../chart/prometheus-api.ts';
+import { withCounts } from '../histograms/histogram-counts.ts';
 import type { TimeSpan } from '../route.ts';
 
 export interface Listing {
@@ -51,7 +52,9 @@ async function requestOptions(
     const { series, warnings } = await queryInstant(expr, end, limit, signal);
     // Patterns of imported dashboards expect the value and the time after the labels.
     return {
-      data: series.map(({ metric, values }) => `${seriesText(metric)} ${values[0]?.[1]} ${end * 1_000}`),
+      data: series
+        .map(withCounts)
+        .map(({ metric, values }) => `${seriesText(metric)} ${values[0]?.[1]} ${end * 1_000}`),
       warnings,
     };
   }

@@ -1,4 +1,5 @@
 /** The result of the Explore page: its options, and a chart or a table. */
+import { hasHistograms } from '@ringwatch/dashboards/internal/pages';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { ChartCard } from '../chart/chart-card.tsx';
@@ -25,6 +26,8 @@ const AddToDashboard = lazyPart(
   async () => (await import('../dashboards/editing/add-to-dashboard.tsx')).AddToDashboard,
 );
 
+const ResultHeatmaps = lazyPart(async () => (await import('./result-heatmap.tsx')).ResultHeatmaps);
+
 export interface ResultOptionsProps {
   readonly route: ExploreRoute;
   readonly span: TimeSpan;
@@ -35,6 +38,8 @@ export interface ResultOptionsProps {
 export function ResultOptions({ route, span, results }: ResultOptionsProps): JSX.Element {
   // A rule cannot contain macros.
   const expanded = results?.queries.map(({ expr }) => expr);
+  const series = allSeries(results?.results ?? []);
+  const isHeatmap = series.length > 0 && series.every(hasHistograms);
   return (
     <div class="toolbar result-options">
       <div class="segments" role="group" aria-label="View">
@@ -72,7 +77,9 @@ export function ResultOptions({ route, span, results }: ResultOptionsProps): JSX
         />
       )}
       <div class="result-actions">
-        <DialogButton title="Add to dashboard">{() => <AddToDashboard route={route} />}</DialogButton>
+        <DialogButton title="Add to dashboard">
+          {() => <AddToDashboard route={route} isHeatmap={isHeatmap} />}
+        </DialogButton>
         <DialogButton title="Create alert">
           {(close) => (
             <AlertForm queries={expanded ?? route.queries} unit={route.unit} span={span} close={close} />
@@ -103,7 +110,7 @@ export interface ExploreResultProps {
 }
 
 export function ExploreResult({ results, route, loading }: ExploreResultProps): JSX.Element {
-  const { unit, drawsAll } = route;
+  const { drawsAll } = route;
   const linesMax = drawsAll ? Infinity : DRAWN_SERIES_MAX;
   const isChart = results.view === 'chart';
   const series = useMemo(() => allSeries(results.results), [results]);
@@ -111,6 +118,10 @@ export function ExploreResult({ results, route, loading }: ExploreResultProps): 
     () => linesOf(isChart ? withTitles(results) : undefined, linesMax),
     [results, linesMax],
   );
+  const showsCounts = isChart && series.some(hasHistograms);
+  // The chosen unit is that of the observations, not of their number.
+  const unit = showsCounts && series.every(hasHistograms) ? 'number' : route.unit;
+  const fullHeight = Math.round(Math.min(innerHeight, innerWidth) * CHART_HEIGHT.share);
   const truncated = results.results.some((result) => result.truncated);
   const count = `${truncated ? 'more than ' : ''}${series.length} series`;
   return (
@@ -131,11 +142,12 @@ export function ExploreResult({ results, route, loading }: ExploreResultProps): 
           aggregate with <code>sum by</code> or <code>topk</code>.
         </p>
       )}
+      {showsCounts && <ResultHeatmaps results={results} unit={route.unit} />}
       {isChart ? (
         <ChartCard
           shape={{
             id: 'result',
-            title: 'Result',
+            title: showsCounts ? 'Result, with each histogram as its count' : 'Result',
             note: `${count}, step ${formatTick(results.steps.step, 'seconds')}`,
             unit,
             kind: 'lines',
@@ -145,10 +157,7 @@ export function ExploreResult({ results, route, loading }: ExploreResultProps): 
           }}
           points={lines.points}
           span={results.span}
-          height={Math.max(
-            CHART_HEIGHT.min,
-            Math.round(Math.min(innerHeight, innerWidth) * CHART_HEIGHT.share),
-          )}
+          height={showsCounts ? CHART_HEIGHT.min : Math.max(CHART_HEIGHT.min, fullHeight)}
           loading={loading}
           emptyText={series.length === 0 ? 'No series in this range.' : 'All values are NaN or infinite.'}
           queries={[]}

@@ -47,6 +47,13 @@ test('labels and string results stay text in a spreadsheet, and numbers stay num
   ]);
 });
 
+test('the file has the buckets of a histogram', async () => {
+  const histogram = { count: '3', sum: '2', buckets: [[0, '0.5', '1', '3']] } as const;
+  const series = [{ metric: { host: 'b' }, values: [], histograms: [[10, histogram] as const] }];
+  const file = csvFileOf([result('a', '1'), result('', '', { series })], 20);
+  expect(await file.text()).toContain('B,b,10,"{count:3, sum:2, (0.5,1]:3}"');
+});
+
 test.each([{ truncated: true }, { warnings: ['partial response: no Redis'] }])(
   'the file name marks %j',
   (more) => {

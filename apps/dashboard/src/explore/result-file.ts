@@ -12,7 +12,7 @@ const DOWNLOAD_MS = 60_000;
 export function allSeries(results: readonly QueryResult[]): readonly QuerySeries[] {
   if (results.length === 1) return results[0]?.series ?? [];
   return results.flatMap(({ series }, i) =>
-    series.map(({ metric, values }) => ({ metric: { ...metric, [QUERY_LABEL]: queryName(i) }, values })),
+    series.map((each) => ({ ...each, metric: { ...each.metric, [QUERY_LABEL]: queryName(i) } })),
   );
 }
 

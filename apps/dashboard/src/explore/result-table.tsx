@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { formatInstant } from '../format/instant.ts';
 import { formatValue, type Unit } from '../format/units.ts';
 import { shownName } from '../shell/shown-name.ts';
+import { HistogramCell } from './histogram-cell.tsx';
 import { QUERY_LABEL } from './result-file.ts';
 
 /** The number of samples shown for each series of a range vector. */
@@ -38,20 +39,12 @@ export function ResultTable({ series, unit }: ResultTableProps): JSX.Element {
           </tr>
         </thead>
         <tbody>
-          {series.map(({ metric, values }, row) => (
+          {series.map((each, row) => (
             <tr key={row}>
               <td class="number">
-                {values.length > SAMPLES_MAX && (
-                  <div class="muted">{values.length - SAMPLES_MAX} earlier samples</div>
-                )}
-                {values.slice(-SAMPLES_MAX).map(([seconds, text]) => (
-                  <div key={seconds} title={text}>
-                    <b>{valueText(text, unit)}</b>
-                    {values.length > 1 && <span class="muted"> at {formatInstant(seconds)}</span>}
-                  </div>
-                ))}
+                <Samples series={each} unit={unit} />
               </td>
-              {labelValues(metric, names).map((value, column) => (
+              {labelValues(each.metric, names).map((value, column) => (
                 <td key={column}>{shownName(value)}</td>
               ))}
             </tr>
@@ -59,6 +52,28 @@ export function ResultTable({ series, unit }: ResultTableProps): JSX.Element {
         </tbody>
       </table>
     </div>
+  );
+}
+
+function Samples({ series, unit }: { readonly series: QuerySeries; readonly unit: Unit }): JSX.Element {
+  const samples = [...series.values, ...(series.histograms ?? [])].sort(([a], [b]) => a - b);
+  return (
+    <>
+      {samples.length > SAMPLES_MAX && (
+        <div class="muted">{samples.length - SAMPLES_MAX} earlier samples</div>
+      )}
+      {samples.slice(-SAMPLES_MAX).map(([seconds, value], at) => (
+        // A key of the position keeps a histogram open during a refresh.
+        <div key={at} title={typeof value === 'string' ? value : undefined}>
+          {typeof value === 'string' ? (
+            <b>{valueText(value, unit)}</b>
+          ) : (
+            <HistogramCell histogram={value} unit={unit} />
+          )}
+          {samples.length > 1 && <span class="muted"> at {formatInstant(seconds)}</span>}
+        </div>
+      ))}
+    </>
   );
 }
 

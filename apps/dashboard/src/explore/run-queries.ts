@@ -1,4 +1,5 @@
 /** Runs the queries of the Explore page. */
+import { hasHistograms } from '@ringwatch/dashboards/internal/pages';
 import { queryEarlier } from '../chart/compared-query.ts';
 import { queryInstant, queryRange, type QueryResult, type Steps } from '../chart/prometheus-api.ts';
 import type { RangeResults } from '../chart/query-lines.ts';
@@ -71,7 +72,8 @@ export async function runQueries(
 /** The API truncates a result by label order, so a second query selects the series with the highest peaks. */
 async function queryHighest(expr: string, steps: Steps, signal: AbortSignal): Promise<QueryResult> {
   const first = await queryRange(expr, steps, LOADED_SERIES_MAX, signal);
-  if (!first.truncated) return first;
+  // `topk` would drop histograms, which have no order.
+  if (!first.truncated || first.series.some(hasHistograms)) return first;
   const { start, end, step } = steps;
   const operand = `(${expr}\n)`; // The line break ends a comment.
   const peaks = `max_over_time(${operand}[${end - start + step}s:${step}s] @ ${end})`;

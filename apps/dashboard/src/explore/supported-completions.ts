@@ -7,7 +7,6 @@ const EXPERIMENTAL_NAMES = new Set(
   mad_over_time range sort_by_label sort_by_label_desc start start_timestamp step ts_of_first_over_time
   ts_of_last_over_time ts_of_max_over_time ts_of_min_over_time`.split(/\s+/),
 );
-const HISTOGRAM_OPERATORS = new Set(['</', '>/']);
 
 export function onlySupported(strategy: CompleteStrategy): CompleteStrategy {
   return {
@@ -20,7 +19,6 @@ export function onlySupported(strategy: CompleteStrategy): CompleteStrategy {
 
 /** A metric, a label or a label value may have the name of an experimental function. */
 function isSupported({ label, type }: Pick<Completion, 'label' | 'type'>): boolean {
-  if (type === undefined) return !HISTOGRAM_OPERATORS.has(label);
   const isSyntax = type === 'function' || type === 'keyword';
   return !isSyntax || !EXPERIMENTAL_NAMES.has(label);
 }

@@ -1,3 +1,4 @@
+import { hasHistograms } from '@ringwatch/dashboards/internal/pages';
 import type { JSX } from 'preact';
 import { queryInstant, type QueryResult } from '../chart/prometheus-api.ts';
 import { usePolled } from '../chart/use-polled.ts';
@@ -8,6 +9,7 @@ import type { Threshold } from './threshold.ts';
 
 const SERIES_MAX = 1_000;
 const DIGITS = 4;
+const HISTOGRAM_REMEDY = 'Apply histogram_quantile or histogram_count.';
 
 export interface CurrentValueProps {
   readonly draft: AlertDraft;
@@ -39,6 +41,8 @@ export function CurrentValue({ draft, threshold: { unit, value } }: CurrentValue
 }
 
 function describeValues({ series, truncated }: QueryResult, title: string, unit: Unit | undefined): string {
+  if (series.some(hasHistograms))
+    return `${title} returns native histograms, which never meet a threshold. ${HISTOGRAM_REMEDY}`;
   const values = series.map(({ values }) => Number(values.at(-1)?.[1])).filter(Number.isFinite);
   if (values.length === 0) return `${title} has no value now.`;
   const low = formatInUnit(Math.min(...values), unit);

@@ -1,10 +1,11 @@
 /** Charts the values of a rule's query, with a line at the threshold. A new threshold needs no request. */
-import { stepFor } from '@ringwatch/dashboards/internal/pages';
+import { hasHistograms, stepFor } from '@ringwatch/dashboards/internal/pages';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { ChartCard } from '../chart/chart-card.tsx';
 import { queryRange, type QueryResult, type Steps } from '../chart/prometheus-api.ts';
 import { seriesNames } from '../chart/promql-text.ts';
+import { QueryNotes } from '../chart/query-notes.tsx';
 import { columnOf, stepsWithin, timesOf } from '../chart/query-steps.ts';
 import type { Column } from '../chart/columns.ts';
 import { usePolled } from '../chart/use-polled.ts';
@@ -31,8 +32,12 @@ interface Lines {
   readonly times: readonly number[];
   readonly lines: readonly Line[];
   readonly note?: string | undefined;
+  readonly warnings?: readonly string[];
+  readonly emptyText?: string;
 }
 
+const HISTOGRAMS_WARNING =
+  'the chart leaves out native histograms, because a threshold applies only to numbers';
 const NO_LINES: Lines = { times: [], lines: [] };
 
 export interface ThresholdChartProps {
@@ -50,7 +55,13 @@ export function ThresholdChart({ draft, span }: ThresholdChartProps): JSX.Elemen
     (signal) => loadLines(query, isLow, span, signal),
     undefined,
   );
-  const { times, lines, note } = polled.value ?? NO_LINES;
+  const {
+    times,
+    lines,
+    note,
+    warnings = [],
+    emptyText = 'No value in the time shown.',
+  } = polled.value ?? NO_LINES;
   const points = useMemo(() => {
     const limits = limit === undefined ? [] : [times.map(() => limit)];
     return { times, columns: [...lines.map(({ column }) => column), ...limits], gapSeconds: Infinity };
@@ -76,9 +87,11 @@ export function ThresholdChart({ draft, span }: ThresholdChartProps): JSX.Elemen
         span={span}
         height={HEIGHT}
         loading={polled.loading}
-        emptyText={polled.loading ? 'Loading …' : (polled.problem?.detail ?? 'No value in the time shown.')}
+        emptyText={polled.loading ? 'Loading …' : (polled.problem?.detail ?? emptyText)}
         queries={[]}
-      />
+      >
+        <QueryNotes polled={{ ...polled, problem: undefined }} warnings={warnings} />
+      </ChartCard>
     </div>
   );
 }
@@ -95,11 +108,14 @@ async function loadLines(query: string, isLow: boolean, span: TimeSpan, signal: 
   const times = timesOf(steps);
   const word = isLow ? 'lowest' : 'highest';
   const result = await queryRange(query, steps, LOADED_SERIES_MAX, signal);
+  const warnings = [...result.warnings, ...(result.series.some(hasHistograms) ? [HISTOGRAMS_WARNING] : [])];
+  if (result.series.length > 0 && result.series.every(({ values }) => values.length === 0))
+    return { ...NO_LINES, warnings: result.warnings, emptyText: 'The query returns only native histograms.' };
   if (result.truncated) {
     // The line break ends a comment.
     const extreme = await queryRange(`${isLow ? 'min' : 'max'}(${query}\n)`, steps, 1, signal);
     const lines = toLines(extreme, steps).map(({ column }) => ({ label: word, column }));
-    return { times, lines, note: `${word} of over ${LOADED_SERIES_MAX} series` };
+    return { times, lines, warnings, note: `${word} of over ${LOADED_SERIES_MAX} series` };
   }
   const sign = isLow ? -1 : 1;
   const peakOf = ({ column }: Line): number =>
@@ -108,12 +124,13 @@ async function loadLines(query: string, isLow: boolean, span: TimeSpan, signal: 
       -Number.MAX_VALUE,
     );
   const all = toLines(result, steps).toSorted((a, b) => peakOf(b) - peakOf(a));
-  if (all.length === 0) return NO_LINES;
+  if (all.length === 0) return { ...NO_LINES, warnings };
   const note = all.length > LINES_MAX ? `${word} ${LINES_MAX} of ${all.length} series` : undefined;
-  return { times, lines: all.slice(0, LINES_MAX), note };
+  return { times, lines: all.slice(0, LINES_MAX), note, warnings };
 }
 
-function toLines({ series }: QueryResult, steps: Steps): Line[] {
+function toLines(result: QueryResult, steps: Steps): Line[] {
+  const series = result.series.filter(({ values }) => values.length > 0);
   const names = seriesNames(series.map(({ metric }) => metric));
   return series.map(({ values }, at) => ({ label: names[at] || 'value', column: columnOf(values, steps) }));
 }

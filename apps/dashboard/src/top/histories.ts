@@ -3,6 +3,7 @@ import { historyStep, hostFilters, type TopPlan } from '@ringwatch/dashboards/in
 import type { Column } from '../chart/columns.ts';
 import { queryRange } from '../chart/prometheus-api.ts';
 import { columnOf, stepsWithin, timesOf } from '../chart/query-steps.ts';
+import { warnOfCounts, withCounts } from '../histograms/histogram-counts.ts';
 import { Problem } from '../live/rest.ts';
 import type { TimeSpan } from '../route.ts';
 
@@ -25,9 +26,9 @@ export async function loadHistories(
   try {
     for (const filter of hostFilters(hostIds)) {
       const result = await queryRange(query.history(filter), steps, hostIds.length, signal);
-      for (const { metric, values } of result.series)
+      for (const { metric, values } of result.series.map(withCounts))
         byHost.set(metric['instance'] ?? '', columnOf(values, steps));
-      warnings.push(...result.warnings);
+      warnings.push(...result.warnings, ...warnOfCounts([result]));
     }
   } catch (error) {
     if (!(error instanceof Problem)) throw error;

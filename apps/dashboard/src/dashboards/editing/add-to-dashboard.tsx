@@ -23,7 +23,13 @@ function proposeTitle(query: string): string {
   return (describeQuery(query) ?? query).slice(0, TITLE_LENGTH_MAX);
 }
 
-export function AddToDashboard({ route }: { readonly route: ExploreRoute }): JSX.Element {
+interface AddToDashboardProps {
+  readonly route: ExploreRoute;
+  /** True if the queries return only native histograms. */
+  readonly isHeatmap: boolean;
+}
+
+export function AddToDashboard({ route, isHeatmap }: AddToDashboardProps): JSX.Element {
   const { value: listing, problem } = usePolled('', listDashboards, undefined);
   const [chosen, setChosen] = useState(lastKey);
   const [name, setName] = useState('');
@@ -40,7 +46,7 @@ export function AddToDashboard({ route }: { readonly route: ExploreRoute }): JSX
     );
   const key = listing.dashboards.some((each) => each.key === chosen) ? chosen : NEW;
   const add = async (): Promise<void> => {
-    const panel = panelOf(route, title);
+    const panel = panelOf(route, title, isHeatmap);
     const draft = readDraft(key);
     lastKey = key;
     if (draft?.isChanged) {
@@ -73,7 +79,11 @@ export function AddToDashboard({ route }: { readonly route: ExploreRoute }): JSX
   );
 }
 
-function panelOf({ queries, unit, step, view }: ExploreRoute, title: string | undefined): Panel {
+function panelOf(
+  { queries, unit, step, view }: ExploreRoute,
+  title: string | undefined,
+  isHeatmap: boolean,
+): Panel {
   const minStep = step === undefined ? undefined : `${step}s`;
   const panel = {
     ...NEW_PANEL,
@@ -82,6 +92,7 @@ function panelOf({ queries, unit, step, view }: ExploreRoute, title: string | un
     queries: queries.map((expr) => ({ expr })),
     style: { unit: UNIT_IDS[unit] },
   };
+  if (isHeatmap) return withType(panel, 'heatmap');
   return view === 'table' ? withType(panel, 'table') : panel;
 }
 

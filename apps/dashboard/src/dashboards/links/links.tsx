@@ -34,9 +34,12 @@ export const LinkScope = createContext<Scope>(new Map());
 export function useLinks(ownScope?: Scope): ExpandLinks {
   const surrounding = useContext(LinkScope);
   const scope = ownScope ?? surrounding;
-  const timeParams = formatTimeParams(useBoard().time);
+  // A plot in Explore has no board and no links, so only a link reads the board.
+  const board = useBoard();
   return (links = [], data = {}) =>
-    links.flatMap((link) => expandLink(link, { ...data, scope, timeParams }) ?? []);
+    links.flatMap(
+      (link) => expandLink(link, { ...data, scope, timeParams: formatTimeParams(board.time) }) ?? [],
+    );
 }
 
 /** The time has Grafana's notation, because a link may lead to a Grafana server. */

@@ -12,6 +12,7 @@ import {
   type Panel,
   type Scope,
 } from '@ringwatch/dashboards';
+import { hasHistograms } from '@ringwatch/dashboards/internal/pages';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { chartedHosts } from '../../alerts/charted-hosts.ts';
@@ -20,6 +21,8 @@ import { isInfo, type Labels } from '../../chart/prometheus-api.ts';
 import { seriesNames } from '../../chart/promql-text.ts';
 import { QueryNotes } from '../../chart/query-notes.tsx';
 import { queryTitles } from '../../chart/query-titles.ts';
+import { warnOfCounts, withCounts } from '../../histograms/histogram-counts.ts';
+import { HistogramHeatmap } from '../../histograms/histogram-heatmap.tsx';
 import { lazyPart } from '../../shell/lazy-view.tsx';
 import { useBoardNotices } from '../board-notices.tsx';
 import { useBoard } from '../board-state.ts';
@@ -51,6 +54,9 @@ const CHARTS: Partial<Record<Panel['type'], (props: ChartProps) => JSX.Element>>
   heatmap: Heatmap,
   timeline: Timeline,
 };
+
+/** The evaluator's notices that explain why a query of histograms has no result. */
+const DROPPED_HISTOGRAM = /ignored histogram|incompatible sample types/;
 
 export interface PanelBodyProps {
   readonly panel: Panel;
@@ -101,7 +107,8 @@ function DataPanel({ panel, scope, cache, onMeasure }: PanelBodyProps): JSX.Elem
   useEffect(() => onMeasure?.(cache.scrapeInterval), [data]);
   useBoardNotices(data?.warnings);
   const onPress = usePanelSubject(data);
-  const warnings = [...(data?.warnings ?? []), ...comparison.warnings].filter((warning) => !isInfo(warning));
+  const warnings = [...(data?.warnings ?? []), ...comparison.warnings].filter(isShownInPanel);
+  if (data !== undefined) warnings.push(...histogramWarnings(panel, data));
   return (
     <div class="panel-body" aria-busy={loading} onPointerDown={onPress}>
       {view ?? (loading && <p class="panel-empty">Loading …</p>)}
@@ -112,6 +119,22 @@ function DataPanel({ panel, scope, cache, onMeasure }: PanelBodyProps): JSX.Elem
       )}
     </div>
   );
+}
+
+function isShownInPanel(warning: string): boolean {
+  return !isInfo(warning) || DROPPED_HISTOGRAM.test(warning);
+}
+
+function histogramWarnings({ type, transforms }: Panel, { results }: PanelData): string[] {
+  if (type !== 'heatmap') return warnOfCounts(results);
+  const all = results.flatMap(({ series }) => series);
+  if (!all.some(hasHistograms)) return [];
+  const warnings: string[] = [];
+  // A service that sends both forms of a histogram would count twice.
+  if (all.some(({ values }) => values.length > 0))
+    warnings.push('the heatmap shows the native histograms of the result, and leaves out its floats');
+  if (transforms?.length) warnings.push('transformations do not apply to a heatmap of native histograms');
+  return warnings;
 }
 
 /** Series are named as in Explore, unless the panel may refer to their full names. */
@@ -131,10 +154,8 @@ function shortNamesOf(
 }
 
 function buildFrames(panel: Panel, scope: Scope, data: PanelData): readonly Frame[] {
-  const transformed = transformFrames(
-    framesOf(data.results, scope, shortNamesOf(panel, data)),
-    panel.transforms,
-  );
+  const results = data.results.map(({ query, series }) => ({ query, series: series.map(withCounts) }));
+  const transformed = transformFrames(framesOf(results, scope, shortNamesOf(panel, data)), panel.transforms);
   const needsMerge = panel.type === 'table' && transformed.length > 1;
   return needsMerge ? [mergeFrames(transformed)] : transformed;
 }
@@ -151,6 +172,11 @@ function viewOf(panel: Panel, scope: Scope, data: PanelData, compared: PanelData
   const empty = (
     <p class="panel-empty">{appearanceOf(null, panel.style ?? {}, { min: 0, max: 0 }).text ?? 'No data'}</p>
   );
+  const histograms = data.results.flatMap(({ series }) => series.filter(hasHistograms));
+  if (panel.type === 'heatmap' && histograms.length > 0)
+    return (
+      <HistogramHeatmap series={histograms} steps={data.steps} span={data.span} style={panel.style ?? {}} />
+    );
   if (isChart(panel)) {
     const series = buildSeries(panel, scope, data);
     const Chart = CHARTS[panel.type] ?? TimeSeries;

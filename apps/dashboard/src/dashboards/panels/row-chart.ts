@@ -1,4 +1,4 @@
-/** A plot with named rows instead of a value axis. Row `n` covers the values from `n` to `n + 1`. */
+/** A plot that paints its own content, such as named rows. */
 import type { ChartPoints, ChartShape, ValueAxis } from '../../chart/chart-shape.ts';
 
 const NAME_CHARACTERS_MAX = 22;
@@ -9,13 +9,9 @@ function shorten(name: string): string {
   return name.length <= NAME_CHARACTERS_MAX ? name : `${name.slice(0, half - 1)}…${name.slice(-half)}`;
 }
 
-/** @param names from the bottom row to the top row. */
-export function buildRowChart(
-  names: readonly string[],
-  times: readonly number[],
-  content: Pick<ChartShape, 'summary' | 'paint' | 'hosts'>,
-): { shape: ChartShape; points: ChartPoints } {
-  const axis: ValueAxis = {
+/** Row `n` covers the values from `n` to `n + 1`. @param names from the bottom row to the top row. */
+export function rowAxis(names: readonly string[]): ValueAxis {
+  return {
     id: names.join('\n'),
     unit: 'number',
     ends: () => ({ low: 0, high: names.length }),
@@ -23,6 +19,13 @@ export function buildRowChart(
       names.flatMap((_, row) => (row % Math.ceil(names.length / (3 * room)) === 0 ? [row + 0.5] : [])),
     labels: (ticks) => ticks.map((tick) => shorten(names[Math.floor(tick)] ?? '')),
   };
+}
+
+export function buildPaintedChart(
+  axis: ValueAxis,
+  times: readonly number[],
+  content: Pick<ChartShape, 'summary' | 'paint' | 'hosts'>,
+): { shape: ChartShape; points: ChartPoints } {
   // An empty series gives the plot its value axis and its cursor.
   const series = [{ label: '', colour: 0 }];
   return {

@@ -9,7 +9,7 @@ import { palette } from '../../theme.ts';
 import { formatCell } from './cell-format.ts';
 import { markColour, textColourOn } from './colours.ts';
 import { HoverPlot, type TooltipLine } from './hover-plot.tsx';
-import { buildRowChart } from './row-chart.ts';
+import { buildPaintedChart, rowAxis } from './row-chart.ts';
 import { findExtremes, type ChartProps, type Series } from './series.ts';
 import { findStatePeriods, type StatePeriod } from './states.ts';
 
@@ -38,11 +38,11 @@ export function Timeline(props: ChartProps): JSX.Element {
     .map(({ name, periods }) => `${name}: ${periods.at(-1)?.text ?? 'no data'}`);
   const summary = `Timeline of ${rows.length} series. Last states: ${latest.join('; ')}`;
   const upwards = rows.toReversed();
-  const chart = buildRowChart(
-    upwards.map(({ name }) => name),
-    timesOf(steps),
-    { summary, hosts, paint: createPainter(upwards, props) },
-  );
+  const chart = buildPaintedChart(rowAxis(upwards.map(({ name }) => name)), timesOf(steps), {
+    summary,
+    hosts,
+    paint: createPainter(upwards, props),
+  });
   return (
     <div class="series-chart">
       <HoverPlot {...chart} span={span} linesAt={(step) => describeStep(rows, step)} />

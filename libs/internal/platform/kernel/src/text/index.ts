@@ -7,6 +7,7 @@ export { parseJson, parseJsonLines, type JsonOptions } from './parse-json.ts';
 export { parseSize, SIZE_FORMS } from './parse-size.ts';
 export { parseTime, TIME_FORMS } from './parse-time.ts';
 export {
+  BUCKET_BRACKETS,
   formatHistogram,
   labelColumns,
   labelValues,

@@ -42,7 +42,8 @@ export type QueryData =
 
 const METRIC_NAME = '__name__';
 const SAMPLE_COLUMNS = ['timestamp', 'value'];
-const BRACKETS = ['(]', '[)', '()', '[]'] as const;
+/** The brackets of each boundary rule. */
+export const BUCKET_BRACKETS = ['(]', '[)', '()', '[]'] as const;
 const NUMBER = /^[+-]?(?:Inf|\d+(?:\.\d+)?(?:e[+-]?\d+)?)$/;
 
 /** Yields the header, and then the rows of each series. Timestamps are Unix seconds. */
@@ -87,7 +88,7 @@ export function listSamples(
 /** Returns a text such as `{count:3, sum:2.5, (0.5,1]:3}`. */
 export function formatHistogram({ count, sum, buckets = [] }: QueryHistogram): string {
   const texts = buckets.map(([rule, lower, upper, observations]) => {
-    const [opening, closing] = BRACKETS[rule];
+    const [opening, closing] = BUCKET_BRACKETS[rule];
     return `${opening}${lower},${upper}${closing}:${observations}`;
   });
   return `{${[`count:${count}`, `sum:${sum}`, ...texts].join(', ')}}`;

@@ -14,8 +14,10 @@ function respond({ expr, start, end }: RangeRequest, now: number, isPartial = fa
       .filter((time) => !isPartial && time <= now - 45 && Math.floor(time / (400 * id)) % 2 === 0)
       .map((time) => [time, String(expr.includes('@') ? end : time)] as const),
   }));
+  const histograms = series[0]!.values.map(([time, count]) => [time, { count, sum: '1' }] as const);
+  const native = histograms.length > 0 ? [{ metric: { id: 'native' }, values: [], histograms }] : [];
   return {
-    series: series.filter(({ values }) => values.length > 0),
+    series: [...series.filter(({ values }) => values.length > 0), ...native],
     truncated: false,
     warnings: [],
     isPartial,

@@ -1,5 +1,6 @@
 /** Refreshes the result of a range query by requesting only its newest steps. */
 import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import { filterSamples, hasSamples } from './result-series.ts';
 
 /** Samples are still on their way to the brokers for this long, so these steps are requested again. */
 const UNSETTLED_SECONDS = 60;
@@ -38,10 +39,9 @@ export async function refreshRange(
   const unsettled = Math.floor(UNSETTLED_SECONDS / request.step) * request.step;
   const start = Math.max(request.start, previous.request.end - unsettled);
   const tail = await query({ ...request, start });
-  const kept = previous.series.map(({ metric, values }) => ({
-    metric,
-    values: values.filter(([time]) => time >= request.start && time < start),
-  }));
+  const kept = previous.series.map((series) =>
+    filterSamples(series, (time) => time >= request.start && time < start),
+  );
   const series = concatSeries([...kept, ...tail.series]);
   const warnings = [...new Set([...previous.warnings, ...tail.warnings])];
   return { ...tail, series, warnings, request, reloadedAt: previous.reloadedAt };
@@ -62,9 +62,15 @@ function canExtend(
 /** Joins the parts of each series in the given order, and drops series without samples. */
 export function concatSeries(parts: readonly QuerySeries[]): QuerySeries[] {
   const joined = new Map<string, QuerySeries>();
-  for (const { metric, values } of parts) {
+  for (const { metric, values, histograms = [] } of parts) {
     const key = JSON.stringify(metric, Object.keys(metric).sort());
-    joined.set(key, { metric, values: [...(joined.get(key)?.values ?? []), ...values] });
+    const before = joined.get(key);
+    const allHistograms = [...(before?.histograms ?? []), ...histograms];
+    joined.set(key, {
+      metric,
+      values: [...(before?.values ?? []), ...values],
+      ...(allHistograms.length > 0 && { histograms: allHistograms }),
+    });
   }
-  return [...joined.values()].filter(({ values }) => values.length > 0);
+  return [...joined.values()].filter(hasSamples);
 }

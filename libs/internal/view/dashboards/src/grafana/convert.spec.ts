@@ -101,6 +101,13 @@ test('the other transformations calculate, group, filter and reshape', () => {
   expect(columns(lines, { seriesToRows: {} })).toEqual(['Metric=a,b', 'Value=1,6']);
 });
 
+test.each(['heatmap', 'time_series'])('a heatmap of native histograms in the format %s is kept', (format) => {
+  const expr = 'sum(rate(request_seconds[$__rate_interval]))';
+  const options = { calculate: false, yAxis: { unit: 's' }, rowsFrame: { layout: 'auto' } };
+  const panel = panelOf({ type: 'heatmap', targets: [{ expr, format }], options });
+  expect(panel).toMatchObject({ type: 'heatmap', queries: [{ expr }], style: { unit: 's' } });
+});
+
 test('histogram buckets are ordered and subtracted', () => {
   expect(columns([{ expr: 'buckets', format: 'heatmap' }], {})).toEqual(['2=4', '10=5', '+Inf=1']);
 });
