@@ -10,6 +10,7 @@ const SUITES = [
   { name: 'rules on the page', tags: PAGE, load: () => import('./page-rules.suite.ts') },
   { name: 'dashboards on the page', tags: PAGE, load: () => import('./page-dashboards.suite.ts') },
   { name: 'panels and links', tags: PAGE, load: () => import('./page-panels.suite.ts') },
+  { name: 'histograms on the page', tags: PAGE, load: () => import('./page-histograms.suite.ts') },
   { name: 'the state of a dashboard', tags: PAGE, load: () => import('./page-board-state.suite.ts') },
   { name: 'the time control', tags: PAGE, load: () => import('./page-time.suite.ts') },
   { name: 'the past', tags: PAGE, load: () => import('./page-past.suite.ts') },
