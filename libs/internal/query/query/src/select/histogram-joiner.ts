@@ -6,7 +6,6 @@
  * 2. The head has no snapshots, so a sample that arrives during a query may lack the cells that were already
  *    read. A series that looks torn is therefore read once more, after all other series.
  */
-import { preview } from '@ringwatch/metrics/internal';
 import type { Matcher } from '@ringwatch/promql';
 import { firstAbove } from '@ringwatch/promql/internal';
 import { hostOfSeries } from '@ringwatch/samples';
@@ -17,14 +16,11 @@ import type { QueryContext } from '../sources/query-context.ts';
 import type { SeriesRequest } from '../sources/source.ts';
 import { hasExpiredSamples, requireSamples, withoutExpiredFloats } from './exact-samples.ts';
 import { Planner } from './planner.ts';
+import { describeSeries, type WarningSink } from './warnings.ts';
 
 /** Later series that look torn are taken as torn. */
 const SECOND_READS_MAX = 100;
 const HOST_WITHOUT_LABELS = hostOfSeries(() => undefined);
-const KEY_PREVIEW_CHARS = 200;
-
-/** Receives the warnings of a selection. Several series may cause one of the same kind. */
-export type WarningSink = (kind: string, text: string) => void;
 
 /** A series that is not complete yet, with the batch that it came in. */
 interface Deferred {
@@ -119,7 +115,7 @@ export class HistogramJoiner {
     for (const part of parts) this.#heldBytes -= bytesOfSeries(part);
     requireSamples(this.request, series);
     const anchor = withoutExpiredFloats(series, parts);
-    if (hasExpiredSamples(this.request, anchor)) this.warn?.('expired', describeExpired(key));
+    if (hasExpiredSamples(this.request, anchor)) this.warn?.('expired', describeExpired(series));
     const { tornMs, ...samples } = joinParts(anchor, parts);
     const joined = { key, labels, ...samples };
     const tornInRange = tornMs.find((timeMs) => this.#isNeeded(timeMs, joined));
@@ -129,7 +125,7 @@ export class HistogramJoiner {
       this.#doubtful.push({ batch: { host, origin, unit }, series });
       return [];
     }
-    if (tornInRange !== undefined) this.warn?.('torn', describeTorn(key, tornInRange));
+    if (tornInRange !== undefined) this.warn?.('torn', describeTorn(series, tornInRange));
     return [joined];
   }
 
@@ -177,17 +173,17 @@ function endsWithFloat({ values, stale, histograms }: KeyedSeries): boolean {
   return values.length > 0 && histograms?.at(-1) === undefined && stale?.at(-1) !== 1;
 }
 
-function describeExpired(key: string): string {
+function describeExpired(series: KeyedSeries): string {
   return (
-    `PromQL warning: the samples of the histogram ${preview(key, KEY_PREVIEW_CHARS)} that are older than ` +
+    `PromQL warning: the samples of the histogram ${describeSeries(series)} that are older than ` +
     'the retention are omitted, because histograms have no rollups; raise the retention, or record the ' +
     'quantiles with a rule'
   );
 }
 
-function describeTorn(key: string, timeMs: number): string {
+function describeTorn(series: KeyedSeries, timeMs: number): string {
   return (
-    `PromQL warning: the sample of the histogram ${preview(key, KEY_PREVIEW_CHARS)} at ` +
+    `PromQL warning: the sample of the histogram ${describeSeries(series)} at ` +
     `${new Date(timeMs).toISOString()} is incomplete and is omitted; check whether two senders write this ` +
     'series, or a restore is running'
   );

@@ -6,9 +6,10 @@ import { ALIAS_SOURCE } from '../sources/aliases/alias-source.ts';
 import { createBatch, type Batch } from '../sources/batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
 import type { BatchStream, Feedback, Listing, ListRequest, Reach, SeriesRequest } from '../sources/source.ts';
-import { HistogramJoiner, type WarningSink } from './histogram-joiner.ts';
+import { HistogramJoiner } from './histogram-joiner.ts';
 import { Planner } from './planner.ts';
 import { SeriesJoiner, type SelectionObserver } from './series-joiner.ts';
+import type { WarningSink } from './warnings.ts';
 
 export interface DistinctOptions extends SelectionObserver, Pick<Feedback, 'condenserOf'> {
   /** Returns false for a stored series that the query must not see. It does not count towards the limit. */

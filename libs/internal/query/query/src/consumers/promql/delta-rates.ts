@@ -2,14 +2,13 @@
  * Computes `rate` and `increase` of delta series, whose increase is the sum of the samples in the range. The
  * results are no deltas, so they lose the label that marks one.
  */
-import { preview } from '@ringwatch/metrics/internal';
 import { evaluate, parse, type Series } from '@ringwatch/promql';
 import { withLabels, type RangeReduction } from '@ringwatch/promql/internal';
 import { addHistograms, scaleHistogram, type Histogram } from '@ringwatch/promql/internal/histograms';
 import { DELTA, TEMPORALITY_LABEL, withoutLabel } from '@ringwatch/samples/internal';
 import { bytesOfSeries, type KeyedSeries } from '../../model/rolled-series.ts';
 import { requireSamples } from '../../select/exact-samples.ts';
-import type { WarningSink } from '../../select/histogram-joiner.ts';
+import { describeSeries, type WarningSink } from '../../select/warnings.ts';
 import { createBatch, type Batch } from '../../sources/batch.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { SeriesRequest } from '../../sources/source.ts';
@@ -160,9 +159,9 @@ function addSamples(a: number | Histogram, b: number | Histogram): number | Hist
   return typeof b === 'number' ? undefined : addHistograms(a, b);
 }
 
-function describeMisuse(name: string, { key }: KeyedSeries): string {
+function describeMisuse(name: string, series: Series): string {
   return (
-    `PromQL warning: ${name}() is not meaningful for the delta series ${preview(key, 200)}, whose samples ` +
-    'are increases; use rate() or increase()'
+    `PromQL warning: ${name}() is not meaningful for the delta series ${describeSeries(series)}, whose ` +
+    'samples are increases; use rate() or increase()'
   );
 }
