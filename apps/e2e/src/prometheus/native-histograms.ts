@@ -22,8 +22,11 @@ export class CumulativeHistogram {
   #zeroCount = 0;
   #positive = new Map<number, number>();
   #negative = new Map<number, number>();
+  #schema: number;
 
-  constructor(private schema: number) {}
+  constructor(schema: number) {
+    this.#schema = schema;
+  }
 
   get buckets(): number {
     return this.#positive.size + this.#negative.size;
@@ -36,12 +39,12 @@ export class CumulativeHistogram {
       this.#zeroCount += times;
       return;
     }
-    const index = Math.ceil(Math.log2(Math.abs(value)) * 2 ** this.schema);
+    const index = Math.ceil(Math.log2(Math.abs(value)) * 2 ** this.#schema);
     addTo(value > 0 ? this.#positive : this.#negative, index, times);
   }
 
   halveResolution(): void {
-    this.schema--;
+    this.#schema--;
     this.#positive = mergePairs(this.#positive);
     this.#negative = mergePairs(this.#negative);
   }
@@ -52,7 +55,7 @@ export class CumulativeHistogram {
       4,
       integerField(FIELD.count, this.#count),
       doubleField(FIELD.sum, this.#sum),
-      integerField(FIELD.schema, zigzag(this.schema)),
+      integerField(FIELD.schema, zigzag(this.#schema)),
       doubleField(FIELD.zeroThreshold, ZERO_THRESHOLD),
       integerField(FIELD.zeroCount, this.#zeroCount),
       bucketFields(FIELD.negative, this.#negative),
