@@ -1,6 +1,6 @@
 import type { StoreKind, Trial } from './trial.ts';
 
-/** The flags that only the scenarios `network`, `capacity` and `split-history` read. */
+/** The flags that only the scenarios `network`, `capacity`, `split-history` and `histogram-upgrade` read. */
 export interface ScenarioFlags {
   readonly faults?: string | undefined;
   readonly hosts?: string | undefined;

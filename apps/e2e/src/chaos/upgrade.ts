@@ -123,14 +123,14 @@ async function upgradeWithGateways(trial: Trial, release: BuiltRelease): Promise
   trial.say(`HTTP writes: all ${writes.timesMs.length} rounds were acknowledged, with ${retries}`);
 }
 
-async function startRelease(folder: string, main: string): Promise<BrokerCluster> {
+export async function startRelease(folder: string, main: string): Promise<BrokerCluster> {
   mkdirSync(folder);
   const cluster = await BrokerCluster.start(BROKERS, folder, [], { main });
   await Promise.all(cluster.brokers.map(ready));
   return cluster;
 }
 
-async function upgradeBroker(cluster: BrokerCluster, index: number): Promise<void> {
+export async function upgradeBroker(cluster: BrokerCluster, index: number): Promise<void> {
   const code = await (cluster.brokers[index] as ChildApp).stop();
   if (code !== 0) throw new Error(`broker ${index + 1} exited with ${code}`);
   cluster.main = appMain('broker');

@@ -45,6 +45,14 @@ test('a list is needed once, and its keys are canonical and belong to the hosts 
     ]);
 });
 
+test('a list with the label of histogram parts marks its request, at every use', () => {
+  const { decoder } = setUp();
+  for (const encode of [withLists, withoutLists, withoutLists]) {
+    expect(decoder.decode(encode(batchOf([...KEYS, 'c{"~part"="sum"}'])))?.hasParts).toBe(true);
+    expect(decoder.decode(encode(batchOf(KEYS)))?.hasParts).toBeUndefined();
+  }
+});
+
 test('an invalid key costs only its sample, at every use', () => {
   const { decoder } = setUp();
   for (const encode of [withLists, withoutLists, withoutLists]) {
