@@ -1,6 +1,6 @@
 /**
- * Sends random floats and histograms through the real splitting and admission code, while limits fill, entries
- * are halved, proposals fail and leaders change.
+ * Sends random floats and histograms through the real splitting and admission code, while limits fill,
+ * entries are halved, proposals fail and leaders change.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { SeededRandom } from '@ringwatch/kernel/fake';

@@ -1,6 +1,6 @@
 /**
- * Keeps foreign data from passing for the parts of a histogram. The label is reserved from the cluster version
- * that stores histograms. Tested by reserved-label.spec.ts.
+ * Keeps foreign data from passing for the parts of a histogram. The label is reserved from the cluster
+ * version that stores histograms. Tested by reserved-label.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { Schema } from '@ringwatch/metrics';

@@ -24,8 +24,8 @@ export const SENDERS: readonly Definition[] = [
     severity: 'warning',
     summary: `Active series use ${PERCENT} of their memory budget on broker ${BROKER}`,
     description:
-      "At 100%, brokers refuse new histograms. Once floats alone reach it, they refuse the largest sender's " +
-      'new series. The query ' +
+      'At 100%, brokers refuse new histograms. Once floats alone reach it, they refuse the largest ' +
+      "sender's new series. The query " +
       '`sum by (sender) (ringwatch_series_sender_bytes)` ranks the senders. ' +
       FREE_MEMORY,
   },

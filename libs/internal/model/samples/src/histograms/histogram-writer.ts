@@ -147,9 +147,10 @@ function tooManyBuckets(buckets: number, { bucketsMax }: HistogramLimits): Fault
 }
 
 function keysTooLong(key: string, cells: number): Fault {
-  const problem = `the histogram needs ${cells} series with keys of ${key.length + PART_CHARS_MAX} characters`;
-  const limits = `the limits are ${SAMPLE_KEY_BYTES_MAX} bytes each and ${SAMPLE_CHARS_MAX} characters in all`;
-  return tooLarge(`${problem}; ${limits}; drop or shorten a label`);
+  const chars = key.length + PART_CHARS_MAX;
+  const problem = `the histogram needs ${cells} series with keys of up to ${chars} characters`;
+  const limits = `${SAMPLE_KEY_BYTES_MAX} bytes each and ${SAMPLE_CHARS_MAX} characters in all`;
+  return tooLarge(`${problem}; the limits are ${limits}; drop or shorten a label`);
 }
 
 function tooLarge(detail: string): Fault {

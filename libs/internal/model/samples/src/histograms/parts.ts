@@ -61,7 +61,7 @@ export function parsePartKey(key: string): { readonly anchor: string; readonly p
 }
 
 export function reservedLabelFault(): Fault {
-  const detail = `the label ${PART_LABEL} is reserved for the storage of native histograms; rename or drop it`;
+  const detail = `the label ${PART_LABEL} is reserved for the parts of native histograms; rename or drop it`;
   return new Fault('invalid_argument', detail, { reason: 'series_key_reserved' });
 }
 
