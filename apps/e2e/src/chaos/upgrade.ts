@@ -188,7 +188,8 @@ export async function finalise(broker: ChildApp, previous: number): Promise<void
   const { status } = await fetch(`${broker.http}/api/v1/cluster/version/${CLUSTER_VERSION}`, {
     method: 'PUT',
   });
-  const { version } = await clusterAt(broker);
-  if (status !== 204 || version !== CLUSTER_VERSION)
-    throw new Error(`finalise returned ${status}, with version ${version}`);
+  if (status !== 204) throw new Error(`finalise returned ${status}`);
+  // A follower responds when the leader has applied the change, which may be before it has.
+  const isFinalised = async (): Promise<boolean> => (await clusterAt(broker)).version === CLUSTER_VERSION;
+  await until('the new cluster version', isFinalised, { timeoutMs: TOLD_WITHIN_MS });
 }
