@@ -158,11 +158,11 @@ function overlaps(writer: Writer, total: Total): boolean {
   return toMs(total.startNs) < writer.timeMs && toMs(writer.startNs) < total.timeMs;
 }
 
+/** Deltas are no remedy: an SDK that prefers them still exports the totals of its up-down counters. */
 function describeCollision(key: string): Collision {
   const [metric = ''] = key.slice(0, NAME_CHARS_MAX).split('{');
   const detail =
-    `several processes write the same series of ${metric} at the same time, so their totals are mixed and ` +
-    'its rate is wrong; give each process its own service.instance.id (in OTEL_RESOURCE_ATTRIBUTES), or ' +
-    'export delta temporality';
+    `several processes write the same series of ${metric} at the same time, so their totals are ` +
+    'mixed; give each process its own service.instance.id (in OTEL_RESOURCE_ATTRIBUTES)';
   return { metric, detail };
 }

@@ -135,6 +135,19 @@ test('replicas with equal resources get a warning that names the remedy', async 
   expect(collision?.metric).toBe('c_total');
 });
 
+test('the warning about an up-down counter does not recommend deltas', async () => {
+  const { send } = start(DEFAULTS);
+  const active = (startMs: number, timeMs: number): Metric => ({
+    name: 'active',
+    sum: { ...dataOf(startMs, timeMs, { asInt: 3n }), isMonotonic: false },
+  });
+  await send(active(20, 30));
+  await send(active(21, 31));
+  const { warning } = await send(active(20, 40));
+  expect(warning).toMatch(/same series of active .* service\.instance\.id/);
+  expect(warning).not.toContain('delta');
+});
+
 test('replicas that export deltas get no warning, even if their resources differ', async () => {
   expect((await alternate(DEFAULTS, DELTA)).warning).toBeUndefined();
   expect((await alternate(DEFAULTS, DELTA, { pid: '2' })).warning).toBeUndefined();
