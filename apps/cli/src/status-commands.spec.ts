@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
 
 /** Returns a function that runs a command against three brokers, of which two are silent for `silentMs`. */
@@ -129,6 +129,17 @@ test('a failed probe of config-sync is a warning only if the user gave its addre
   expect(await runOnBroker(routes, 'health')).toBe('all is well\n');
   expect(await runOnBroker(routes, 'health', '--config-sync', closed.address)).toContain(
     `warning: config-sync (${closed.address}) does not respond`,
+  );
+});
+
+test('health checks the gateway of --gateway, but not that of RINGWATCH_GATEWAY', async () => {
+  const closed = await serve(() => ({}));
+  await closed.close();
+  vi.stubEnv('RINGWATCH_GATEWAY', closed.address);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await runOnBroker({}, 'health', '--strict')).toBe('all is well\n');
+  expect(await runOnBroker({}, 'health', '--gateway', closed.address)).toContain(
+    `warning: gateway (${closed.address}) does not respond`,
   );
 });
 

@@ -11,7 +11,7 @@ import {
   type Severity,
 } from '@ringwatch/health';
 import { asLines, EXIT, plural, tableCell, type BrokerApi, type Status } from '@ringwatch/operator-client';
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 import { formatBackups } from './backup-ages.ts';
 import { memberRows, movesText, partitionRows, table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
@@ -141,10 +141,10 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
     });
 }
 
+/** `--gateway` has no variable: scripts set RINGWATCH_GATEWAY for queries, which must not add a check. */
 function withProcessOptions(command: Command): Command {
-  const gateway = new Option('--gateway <url>', 'also check these gateways, separated by commas');
   return command
-    .addOption(gateway.env('RINGWATCH_GATEWAY'))
+    .option('--gateway <url>', 'also check these gateways, separated by commas')
     .option('--config-sync <address>', 'host:port of config-sync; default: as reported by the broker');
 }
 

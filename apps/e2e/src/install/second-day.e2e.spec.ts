@@ -128,7 +128,7 @@ test('a restore that has failed must be repeated, and replaces the server in Con
   await own.start('--single', `--consul=${ownConsul.url}`, '--webhook-url=http://127.0.0.1:9/', ports);
   await own.stop();
   await own.start(`--consul=${ownConsul.url}`, ports, '--save');
-  expect(await own.run('health')).toMatchObject(outcome(0, 'an earlier start had --webhook-url'));
+  expect(await own.run('status')).toMatchObject(outcome(0, 'an earlier start had --webhook-url'));
   await own.addReports(3);
   expect(await own.run('store', 'backup', 'whole', '--server-files')).toMatchObject({ code: 0 });
   await expect.poll(readCluster, SOON).toContain('clusterId');

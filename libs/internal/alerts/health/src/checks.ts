@@ -158,8 +158,9 @@ export const CHECKS: readonly Check[] = [
     },
   },
   {
+    // Omitting the flag also removes a receiver on purpose, which must not fail `health --strict`.
     id: 'receivers-omitted',
-    severity: 'warning',
+    severity: 'notice',
     title: 'receivers omitted',
     advice: 'Start with the flag and --save, or with --unset and its name.',
     find: ({ forgottenFlags }) =>
