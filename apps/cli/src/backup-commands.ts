@@ -15,6 +15,8 @@ import { findDataFolder } from './local-system.ts';
 import { importedText, withFailures, rateOf } from './report-commands.ts';
 
 const DATA_DEFAULT = '.ringwatch';
+const SERVER_FILES_HINT =
+  "the backup omits the server's settings, targets, receivers and secrets; on the server, add --server-files";
 
 interface ServerFlags {
   readonly serverFiles?: boolean;
@@ -54,6 +56,8 @@ export function addBackupCommands(store: Command, context: CommandContext): void
     const { log, readServer, takeBackup } = await import('@ringwatch/backup');
     const data = findDataFolder(flags.data) ?? DATA_DEFAULT;
     const server = flags.serverFiles === true ? await withFailures(readServer(api(), data)) : undefined;
+    // A scheduled backup stays silent, because cron mails whatever a job writes.
+    if (server === undefined && process.stderr.isTTY) log(SERVER_FILES_HINT);
     if (flags.incremental === true) return backUpIncrementally(folder, { ...flags, server }, context);
     const backup = await withFailures(takeBackup(api(), folder, { ...flags, server, log }));
     print(backup, backupText(backup));

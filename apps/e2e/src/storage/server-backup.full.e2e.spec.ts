@@ -79,10 +79,10 @@ afterAll(async () => {
   rmSync(root, { recursive: true, force: true });
 });
 
-test('an ordinary backup has no secret, and both commands name what they omit', async () => {
+test('an ordinary backup has no secret, and its restore names what it omits', async () => {
   await expect.poll(() => shell('ringwatch hosts list --status online'), SOON).toContain('web-1');
   const backup = await shell('ringwatch store backup plain');
-  expect(backup).toContain("omits the server's settings, targets, receivers and secrets");
+  expect(backup).not.toContain('--server-files');
   expect(backup).toContain('1 retirement\n');
   for (const name of readdirSync(join(root, 'plain'))) {
     const bytes = readFileSync(join(root, 'plain', name));

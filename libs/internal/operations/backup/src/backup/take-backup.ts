@@ -16,7 +16,7 @@ import {
   type SystemDescription,
 } from '@ringwatch/operator-client';
 import type { ServerCopy } from '../server/read-server.ts';
-import { encodeServer, SERVER_CONTENTS } from '../server/server-part.ts';
+import { encodeServer } from '../server/server-part.ts';
 import type { GapList } from '../transfer/gap-list.ts';
 import { findHeldHistory } from '../transfer/held-history.ts';
 import type { ExportSelection } from '../transfer/host-export.ts';
@@ -198,8 +198,7 @@ class BackupSource {
 
   async *server(): AsyncGenerator<string[]> {
     const { server, log } = this.#options;
-    if (server === undefined)
-      return log(`the backup omits the server's ${SERVER_CONTENTS}; on the server, add --server-files`);
+    if (server === undefined) return;
     for (const warning of server.warnings) log(`warning: ${warning}`);
     for (const gap of server.gaps) this.#addGap(gap);
     yield encodeServer(server);
