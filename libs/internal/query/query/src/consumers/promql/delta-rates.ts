@@ -8,7 +8,7 @@ import { addHistograms, scaleHistogram, type Histogram } from '@ringwatch/promql
 import { DELTA, TEMPORALITY_LABEL, withoutLabel } from '@ringwatch/samples/internal';
 import { bytesOfSeries, type KeyedSeries } from '../../model/rolled-series.ts';
 import { requireSamples } from '../../select/exact-samples.ts';
-import { describeSeries, type WarningSink } from '../../select/warnings.ts';
+import type { WarningSink } from '../../select/warnings.ts';
 import { createBatch, type Batch } from '../../sources/batch.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { SeriesRequest } from '../../sources/source.ts';
@@ -16,9 +16,6 @@ import { reduceRollups } from './reduce-rollups.ts';
 
 /** Beyond this size, the oldest results no longer wait for a cumulative series with their labels. */
 const HELD_BYTES_MAX = 16 * 1024 * 1024;
-/** They compare consecutive samples, as those of a counter or a gauge. */
-const MISLEADING = new Set(['irate', 'delta', 'idelta', 'resets']);
-const SUMMED = new Set(['rate', 'increase']);
 
 export class DeltaRates {
   /**
@@ -29,24 +26,13 @@ export class DeltaRates {
   #heldBytes = 0;
   #hostId: string | undefined;
 
-  private constructor(
+  /** @param reduction has the function `rate` or `increase`. */
+  constructor(
     private readonly context: QueryContext,
     private readonly request: SeriesRequest,
     private readonly reduction: RangeReduction,
     private readonly warn: WarningSink,
   ) {}
-
-  /** Returns undefined if the function treats deltas as other series. */
-  static of(
-    context: QueryContext,
-    request: SeriesRequest,
-    reduction: RangeReduction | undefined,
-    warn: WarningSink,
-  ): DeltaRates | undefined {
-    if (reduction === undefined) return undefined;
-    const isConcerned = SUMMED.has(reduction.function) || MISLEADING.has(reduction.function);
-    return isConcerned ? new DeltaRates(context, request, reduction, warn) : undefined;
-  }
 
   /** Hot path. False if {@link take} would return the batch as it is. */
   concerns(batch: Batch): boolean {
@@ -56,10 +42,6 @@ export class DeltaRates {
   /** Adds the complete results to `results`. @returns the series that the evaluator must reduce. */
   async take(batch: Batch, results: { push(series: Series): void }): Promise<Batch> {
     const name = this.reduction.function;
-    if (!SUMMED.has(name)) {
-      this.warn('delta', describeMisuse(name, batch.series.find(isDelta) as KeyedSeries));
-      return batch;
-    }
     if (batch.host.hostId !== this.#hostId) for (const result of this.release()) results.push(result);
     this.#hostId = batch.host.hostId;
     const others: KeyedSeries[] = [];
@@ -124,7 +106,7 @@ export class DeltaRates {
   }
 }
 
-function isDelta({ labels }: Series): boolean {
+export function isDelta({ labels }: Series): boolean {
   return labels[TEMPORALITY_LABEL] === DELTA;
 }
 
@@ -157,11 +139,4 @@ function addSeries(first: Series, second: Series | undefined): Series {
 function addSamples(a: number | Histogram, b: number | Histogram): number | Histogram | undefined {
   if (typeof a === 'number') return typeof b === 'number' ? a + b : undefined;
   return typeof b === 'number' ? undefined : addHistograms(a, b);
-}
-
-function describeMisuse(name: string, series: Series): string {
-  return (
-    `PromQL warning: ${name}() is not meaningful for the delta series ${describeSeries(series)}, whose ` +
-    'samples are increases; use rate() or increase()'
-  );
 }

@@ -20,7 +20,8 @@ import type { WarningSink } from '../../select/warnings.ts';
 import { createBatch, type Batch, type SampleBatch } from '../../sources/batch.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { SeriesRequest } from '../../sources/source.ts';
-import { DeltaRates } from './delta-rates.ts';
+import { describeMisuse, findMisuse, SUMMING } from './delta-misuse.ts';
+import { DeltaRates, isDelta } from './delta-rates.ts';
 import { CondensedJoiner } from './join-condensed.ts';
 import { reduceRollups } from './reduce-rollups.ts';
 import {
@@ -89,13 +90,16 @@ export class StoredSeries implements SeriesSource {
     const rollups = need === 'none' ? undefined : requestRollups(request.reduction, statistic);
     const joiner = condenser && new CondensedJoiner(condenser, reduction.function === 'instant');
     const stored = this.#toRequest(request, rollups);
-    const deltas = DeltaRates.of(context, stored, request.reduction, this.#warn);
+    const isSummed = SUMMING.has(request.reduction?.function ?? '');
+    const deltas = isSummed ? new DeltaRates(context, stored, reduction, this.#warn) : undefined;
+    const misuse = findMisuse(request, this.options.expression);
     for await (const batches of selectDistinct(context, stored, {
       ...this.#distinctOptions(),
       condenserOf: condenser && (() => condenser),
     })) {
       const inputs: (T | Series)[] = [];
       for (const selected of batches) {
+        if (misuse !== undefined) this.#warnOfDeltas(misuse, selected);
         const others = deltas?.concerns(selected) === true ? await deltas.take(selected, inputs) : selected;
         const batch = joiner === undefined ? others : joinBatch(others, joiner);
         const own =
@@ -110,6 +114,11 @@ export class StoredSeries implements SeriesSource {
     if (rates.length > 0) yield rates;
     if (need === 'none' && context.gaps.some(({ cause }) => cause === 'expired' || cause === 'evicted'))
       reduction.notes.addAnnotation('info', SUBQUERY_NOTICE);
+  }
+
+  #warnOfDeltas(use: string, batch: Batch): void {
+    const delta = batch.origin === 'imported' ? batch.series.find(isDelta) : undefined;
+    if (delta !== undefined) this.#warn('delta', describeMisuse(use, delta));
   }
 
   /** Steps or ranges of an hour are as coarse as the rollups. */

@@ -316,11 +316,17 @@ describe.each(listStores())('deltas on $name', ({ url }) => {
     expect(result[0]!.values.map(([, value]) => value)).toEqual([10, 10.5, 10]);
   });
 
-  test('irate warns', async () => {
+  test.each([
+    ['irate(jobs_total[5m])', ['irate() is not meaningful for the delta series']],
+    ['rate(sum(jobs_total)[5m:1m])', ['rate() of a subquery is not meaningful for the delta series']],
+    ['delta(sum(rate(jobs_total[2m]))[5m:1m])', []],
+    ['max_over_time(jobs_total[5m:1m])', []],
+  ])('%s warns only if it takes deltas for totals', async (expression, texts) => {
     const { bench, at } = await open(url);
     const samples = minutes(0, 5).map((minute) => [at(minute / 60), 1] as const);
     await send(bench, [{ labels: { __name__: 'jobs_total', ...DELTA, ...TARGET }, samples }]);
-    const { warnings } = await query(bench.thread(), 'irate(jobs_total[5m])', at(5 / 60));
-    expect(warnings).toEqual([expect.stringContaining('irate() is not meaningful for the delta series')]);
+    const { result, warnings } = await query(bench.thread(), expression, at(5 / 60));
+    expect(result).toHaveLength(1);
+    expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
   });
 });
