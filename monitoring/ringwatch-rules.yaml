@@ -911,12 +911,11 @@ groups:
         annotations:
           summary: Native or exponential histograms of sender {{ $labels.sender }} are not stored{{ if $labels.metric
             }}, such as {{ $labels.metric }}{{ end }}
-          description: "They need cluster version 11: after an upgrade of all brokers, run `ringwatch finalise`.
-            Otherwise the broker's log and ringwatch_histograms_refused_total give the reason. At a limit on
-            series, memory or rate, brokers refuse histograms before floats: raise the limit, or lower
-            histogramSchemaMax in brokers/settings. For too many custom buckets, raise histogramBucketsMax. To
-            discard a histogram on purpose, add it to dropSeries. The alert ends 5 minutes after the last
-            loss."
+          description: "The broker's log names the series and the reason. At a limit on series, memory or rate, brokers
+            refuse histograms before floats: raise the limit, or lower histogramSchemaMax in brokers/settings,
+            which frees series after 15 minutes. For too many custom buckets, raise histogramBucketsMax. After
+            an upgrade of all brokers, run `ringwatch finalise`. To discard a histogram on purpose, add it to
+            dropSeries. The alert ends 5 minutes after the last loss."
       - alert: RingwatchDeltaMetricsDropped
         expr: time() - max by (job, sender, metric)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason="delta"}[1m])) < 300

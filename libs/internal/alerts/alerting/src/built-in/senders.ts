@@ -48,9 +48,10 @@ export const SENDERS: readonly Definition[] = [
       `Native or exponential histograms of ${SENDER} are not stored` +
       '{{ if $labels.metric }}, such as {{ $labels.metric }}{{ end }}',
     description:
-      `${FINALISE} Otherwise the broker's log and ringwatch_histograms_refused_total give the reason. At a ` +
-      'limit on series, memory or rate, brokers refuse histograms before floats: raise the limit, or lower ' +
-      'histogramSchemaMax in brokers/settings. For too many custom buckets, raise histogramBucketsMax. ' +
+      "The broker's log names the series and the reason. At a limit on series, memory or rate, brokers " +
+      'refuse histograms before floats: raise the limit, or lower histogramSchemaMax in brokers/settings, ' +
+      'which frees series after 15 minutes. For too many custom buckets, raise histogramBucketsMax. ' +
+      'After an upgrade of all brokers, run `ringwatch finalise`. ' +
       `To discard a histogram on purpose, add it to dropSeries. ${ENDS}`,
   },
   {
