@@ -7,14 +7,38 @@ const STALE_MARKER = Buffer.from('020000000000f07f', 'hex');
 /** The fields of the message `Histogram`. */
 const FIELD = {
   count: 1,
+  floatCount: 2,
   sum: 3,
   schema: 4,
   zeroThreshold: 5,
   zeroCount: 6,
+  floatZeroCount: 7,
   negative: 8,
   positive: 11,
+  resetHint: 14,
   time: 15,
+  customBounds: 16,
 };
+const GAUGE_HINT = 3;
+
+/** Consecutive buckets. */
+export interface BucketRun {
+  readonly firstIndex: number;
+  readonly counts: readonly number[];
+}
+
+/** One sample of any kind of histogram. Its counts may be fractions. */
+export interface PlainHistogram {
+  readonly timeMs: number;
+  /** -53 with `customBounds`. */
+  readonly schema: number;
+  readonly sum: number;
+  readonly positive: BucketRun;
+  readonly negative?: BucketRun;
+  readonly zero?: { readonly threshold: number; readonly count: number };
+  readonly customBounds?: readonly number[];
+  readonly isGauge?: boolean;
+}
 
 export class CumulativeHistogram {
   #count = 0;
@@ -65,6 +89,29 @@ export class CumulativeHistogram {
   }
 }
 
+export function countObservations({ positive, negative, zero }: PlainHistogram): number {
+  const counts = [...positive.counts, ...(negative?.counts ?? [])];
+  return counts.reduce((sum, count) => sum + count, zero?.count ?? 0);
+}
+
+/** Returns the field `histograms` of a `TimeSeries`, with float counts. */
+export function encodeHistogram(histogram: PlainHistogram): Buffer {
+  const { timeMs, schema, sum, positive, negative, zero, customBounds, isGauge = false } = histogram;
+  return field(
+    4,
+    doubleField(FIELD.floatCount, countObservations(histogram)),
+    doubleField(FIELD.sum, sum),
+    integerField(FIELD.schema, zigzag(schema)),
+    doubleField(FIELD.zeroThreshold, zero?.threshold ?? 0),
+    doubleField(FIELD.floatZeroCount, zero?.count ?? 0),
+    ...(negative === undefined ? [] : runFields(FIELD.negative, negative)),
+    ...runFields(FIELD.positive, positive),
+    integerField(FIELD.resetHint, isGauge ? GAUGE_HINT : 0),
+    integerField(FIELD.time, timeMs),
+    ...(customBounds === undefined ? [] : [packedDoubles(FIELD.customBounds, customBounds)]),
+  );
+}
+
 /** Returns a histogram that marks its series as stale. */
 export function encodeStaleHistogram(timeMs: number): Buffer {
   const sum = Buffer.concat([varint((FIELD.sum << 3) | 1), STALE_MARKER]);
@@ -113,6 +160,18 @@ function bucketFields(number: number, buckets: ReadonlyMap<number, number>): Buf
     field(number, integerField(1, zigzag(offset)), integerField(2, length)),
   );
   return Buffer.concat([...spanFields, field(number + 1, ...deltas)]);
+}
+
+/** The span has the field `number`, and the packed float counts the second field after it. */
+function runFields(number: number, { firstIndex, counts }: BucketRun): Buffer[] {
+  const span = field(number, integerField(1, zigzag(firstIndex)), integerField(2, counts.length));
+  return [span, packedDoubles(number + 2, counts)];
+}
+
+function packedDoubles(number: number, values: readonly number[]): Buffer {
+  const bytes = Buffer.alloc(values.length * 8);
+  for (const [i, value] of values.entries()) bytes.writeDoubleLE(value, i * 8);
+  return field(number, bytes);
 }
 
 function zigzag(value: number): number {

@@ -20,6 +20,7 @@ export const REPORTS_ONLY_RELEASES = ['3ab8ab0', SINGLE_BROKER_RELEASE];
 export const RELEASES_BEFORE_VERSION_8 = ['0eb16cb', ...REPORTS_ONLY_RELEASES];
 export const RELEASES_BEFORE_VERSION_9 = ['0.2.0', ...RELEASES_BEFORE_VERSION_8];
 export const RELEASES_BEFORE_VERSION_10 = ['0.3.0', ...RELEASES_BEFORE_VERSION_9];
+export const RELEASES_BEFORE_VERSION_11 = ['0.4.0', ...RELEASES_BEFORE_VERSION_10];
 
 export const DOCUMENTS: Readonly<Record<string, object>> = {
   'brokers/settings': { rawRetentionMs: 3 * HOUR * 1_000, limits: { newSchemasPerHostHourMax: 3 } },

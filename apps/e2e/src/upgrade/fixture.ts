@@ -15,6 +15,7 @@ import type { ApiRequest, ApiResponse } from '../prometheus/api-client.ts';
 import type { WrittenSeries } from '../prometheus/remote-write.ts';
 import type { StoredAlert } from './fixture-alerts.ts';
 import type { RedisKey } from './redis-dump.ts';
+import type { Batch } from './version-11-series.ts';
 
 export interface FixtureId {
   /** The name of the release that wrote the fixture. */
@@ -43,6 +44,8 @@ export interface Manifest {
   readonly version9?: Version9Data | undefined;
   /** Absent for the releases before cluster version 10. */
   readonly version10?: Version10Data | undefined;
+  /** Absent for the releases before cluster version 11. */
+  readonly version11?: Version11Data | undefined;
 }
 
 export interface Version7Data {
@@ -81,6 +84,11 @@ export interface Version10Data {
   readonly retirements: readonly object[];
   /** The ids of the applied retentions. */
   readonly appliedRetentions: readonly string[];
+}
+
+export interface Version11Data {
+  /** The acknowledged batches of histograms and deltas. */
+  readonly batches: readonly Batch[];
 }
 
 export interface RecordedQuery {

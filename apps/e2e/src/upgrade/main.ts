@@ -17,9 +17,11 @@ import { saveFixture, shiftedClockEnv, type FixtureId } from './fixture.ts';
 import { startReceivers } from './fixture-receivers.ts';
 import * as samples from './fixture-reports.ts';
 import { BUFFERED_HOST } from './fixture-series.ts';
+import { writeLauncherRecords } from './launcher-records.ts';
 import { dumpRedis, type RedisKey } from './redis-dump.ts';
 import { ReleaseSystem } from './release-system.ts';
 import { Version10Writer } from './version-10-writer.ts';
+import { Version11Writer } from './version-11-writer.ts';
 import { Version7Writer } from './version-7-writer.ts';
 import { Version8Writer } from './version-8-writer.ts';
 import { NOTIFIED_RECEIVER } from './version-9-state.ts';
@@ -33,6 +35,7 @@ const hasVersion7 = !samples.REPORTS_ONLY_RELEASES.includes(release);
 const hasVersion8 = !samples.RELEASES_BEFORE_VERSION_8.includes(release);
 const hasVersion9 = !samples.RELEASES_BEFORE_VERSION_9.includes(release);
 const hasVersion10 = !samples.RELEASES_BEFORE_VERSION_10.includes(release);
+const hasVersion11 = !samples.RELEASES_BEFORE_VERSION_11.includes(release);
 const startedMs = Date.now();
 const nowMs = (): number => samples.NOW * 1_000 + Date.now() - startedMs;
 Object.assign(process.env, shiftedClockEnv(nowMs()));
@@ -88,7 +91,8 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
   const writer8 = hasVersion8 ? new Version8Writer(system) : undefined;
   const writer9 = hasVersion9 ? new Version9Writer(system, store) : undefined;
   const writer10 = hasVersion10 ? new Version10Writer(system) : undefined;
-  const absentHosts = await writeHistory(system, [writer7, writer8, writer9, writer10]);
+  const writer11 = hasVersion11 ? new Version11Writer(system, store) : undefined;
+  const absentHosts = await writeHistory(system, [writer7, writer8, writer9, writer10, writer11]);
   const dump = async (): Promise<RedisKey[]> => (redisUrl === undefined ? [] : dumpRedis(redisUrl));
   for (const [round, stop] of (['clean', 'killed'] as const).entries()) {
     if (round > 0) await system.start('json');
@@ -113,6 +117,7 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
     await system.post(refused, 0);
     const version7 = await writer7?.finishRound(round);
     const version8 = await writer8?.finishRound(round);
+    const version11 = await writer11?.finishRound(round);
     const version9 = await writer9?.finishRound();
     await system.stop(stop);
     rmSync(staged, { recursive: true, force: true });
@@ -123,6 +128,7 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
     const unsent = samples.buffered(release).map(({ sent }) => sent);
     await writeReportBuffer(agent, unsent);
     if (version7 !== undefined) await writeSampleBuffer(agent, BUFFERED_HOST, version7.buffered);
+    if (hasVersion11) await writeLauncherRecords({ checkout, data: staged, stop, redisUrl });
     const buffered = samples.buffered(release).map(({ expected }) => expected);
     const { acknowledged } = system;
     const redis = earlyDump ?? (await dump());
@@ -137,6 +143,7 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
       version8,
       version9,
       version10,
+      version11,
     });
     console.log(`${release} ${store} ${stop}: ${acknowledged.length} reports, ${redis.length} Redis keys`);
   }

@@ -59,6 +59,10 @@ export class ReleaseSystem {
     return this.#brokers.map(({ http }) => http);
   }
 
+  get grpcAddresses(): string[] {
+    return this.#brokers.map(({ grpc }) => grpc);
+  }
+
   get configSync(): string {
     return this.#sync.http;
   }

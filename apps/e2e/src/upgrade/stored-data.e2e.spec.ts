@@ -12,6 +12,7 @@ import { brokerNameOf, planBrokers } from './broker-group.ts';
 import { BACKUP_FOLDER, type FixtureId, type Version9Data } from './fixture.ts';
 import {
   RELEASES_BEFORE_VERSION_10,
+  RELEASES_BEFORE_VERSION_11,
   RELEASES_BEFORE_VERSION_8,
   RELEASES_BEFORE_VERSION_9,
   REPORTS_ONLY_RELEASES,
@@ -27,6 +28,8 @@ import {
 } from './read-back.ts';
 import { expectOtlpOfVersion10 } from './unfinalised-otlp.ts';
 import { expectPromotedAttribute, expectRetirementsAndRetentions } from './version-10-read-back.ts';
+import { expectBatch, expectBlocks, expectLauncherRecords, expectSettings } from './version-11-read-back.ts';
+import { BLOCK_BATCH, WINDOW_BATCH } from './version-11-series.ts';
 import {
   expectConfiguration,
   expectRecordedQueries,
@@ -46,27 +49,31 @@ import {
 
 type Case = FixtureId & { readonly brokers: number };
 
-const LAST_RELEASE = '0.4.0';
-const RELEASES_WITH_BACKUPS = [LAST_RELEASE, '0.3.0'];
+const LAST_RELEASE = '0.5.0';
+const RELEASES_WITH_BACKUPS = [LAST_RELEASE, '0.4.0', '0.3.0'];
 /**
  * The releases with an older cluster version. A migration from the single-broker release bootstraps a new
  * cluster, which starts finalised.
  */
 const UNFINALISED_RELEASES = new Set(['3ab8ab0', '0eb16cb', '0.2.0', '0.3.0', '0.4.0']);
 
+function listStores(release: string): FixtureId['store'][] {
+  return release === '0.5.0' ? ['embedded'] : ['embedded', 'redis'];
+}
+
 const CASES: Case[] = [
-  ...[LAST_RELEASE, ...RELEASES_BEFORE_VERSION_10].flatMap((release) =>
-    (['embedded', 'redis'] as const).flatMap((store) =>
+  ...[LAST_RELEASE, ...RELEASES_BEFORE_VERSION_11].flatMap((release) =>
+    listStores(release).flatMap((store) =>
       (['clean', 'killed'] as const).map((stop) => ({ release, store, stop, brokers: 3 })),
     ),
   ),
   { release: SINGLE_BROKER_RELEASE, store: 'embedded', stop: 'killed', brokers: 1 },
 ];
 
-/** `npm test` opens the previous release's data and three older formats, on both stores in turn. */
+/** `npm test` opens the last release's data and four older formats, on both stores in turn. */
 function isQuick({ release, store, stop, brokers }: Case): boolean {
   if (release === SINGLE_BROKER_RELEASE) return brokers === 1;
-  const releases = store === 'embedded' ? ['0.3.0'] : [LAST_RELEASE, '0.2.0'];
+  const releases = store === 'embedded' ? [LAST_RELEASE, '0.3.0'] : ['0.4.0', '0.2.0'];
   return stop === 'killed' && releases.includes(release);
 }
 
@@ -103,13 +110,22 @@ for (const one of CASES) {
         const { hash, value } = document as Record<string, unknown>;
         expect(await response.json()).toEqual(expect.objectContaining({ hash, value }));
       }
-      const { version7, version8, version9, version10 } = fixture;
+      const { version7, version8, version9, version10, version11 } = fixture;
       expect(version7 === undefined).toBe(REPORTS_ONLY_RELEASES.includes(id.release));
       if (version7 !== undefined) {
         for (const broker of brokers) await expectSamples(broker, version7);
         await expectRecordedQueries(`${system.url}prometheus`, version7);
         await expectRules(`${system.url}prometheus`, version7, fixture.stoppedAtMs);
         await expectConfiguration(system, version7);
+      }
+      expect(version11 === undefined).toBe(RELEASES_BEFORE_VERSION_11.includes(id.release));
+      if (version11 !== undefined) {
+        for (const broker of brokers) {
+          for (const batch of version11.batches) await expectBatch(broker, batch);
+          await expectBlocks(broker, id.store);
+        }
+        await expectSettings(system, brokers[0] as BrokerQueries);
+        await expectLauncherRecords(system, fixture);
       }
       expect(version10 === undefined).toBe(RELEASES_BEFORE_VERSION_10.includes(id.release));
       if (version10 !== undefined) {
@@ -134,7 +150,7 @@ for (const one of CASES) {
         await expectDocuments(system, version8);
         await expectElection(system, brokers[0] as BrokerQueries);
       }
-      if (version10 !== undefined) await expectOtlpOfVersion10(system);
+      if (version10 !== undefined && version11 === undefined) await expectOtlpOfVersion10(system);
       const hasHint = (): boolean => system.output().includes(`ringwatch --broker ${system.broker} finalise`);
       await expect.poll(hasHint, { timeout: 10_000 }).toBe(UNFINALISED_RELEASES.has(id.release));
       expect(await system.stop()).toBe(0);
@@ -143,7 +159,7 @@ for (const one of CASES) {
 }
 
 const BACKUPS = RELEASES_WITH_BACKUPS.flatMap((release) =>
-  (['embedded', 'redis'] as const).map((store) => ({ release, store })),
+  listStores(release).map((store) => ({ release, store })),
 );
 
 for (const { release, store } of BACKUPS) {
@@ -158,6 +174,8 @@ for (const { release, store } of BACKUPS) {
     await expectAcknowledged(broker, { ...fixture, acknowledged });
     await expectSealed(broker, version9);
     await expectRollups(broker, ARCHIVED_HOURS);
+    if (fixture.version11 !== undefined)
+      for (const batch of [BLOCK_BATCH, WINDOW_BATCH]) await expectBatch(broker, batch);
     expect(await system.readSetup()).toMatchObject({
       dashboards: [{ value: DASHBOARD }],
       silences: [{ comment: ACTIVE_SILENCE.comment }],
