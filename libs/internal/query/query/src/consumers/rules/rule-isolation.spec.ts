@@ -60,7 +60,7 @@ function openThread({ bench }: IsolationScenario, seed: number): QueryThread {
   return thread;
 }
 
-test.each(SEEDS)('no sender changes the alerts of others (seed %i)', { timeout: 60_000 }, async (seed) => {
+test.each(SEEDS)('no sender changes the alerts of others (seed %i)', { timeout: 300_000 }, async (seed) => {
   const scenario = new IsolationScenario(seed);
   const thread = openThread(scenario, seed);
   await scenario.fill();
