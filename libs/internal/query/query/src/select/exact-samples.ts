@@ -1,13 +1,13 @@
 /** Histograms and deltas cannot use the summaries that sources make for ordinary series. */
 import { LAYOUT_PART, type PartSeries } from '@ringwatch/samples/internal';
 import { neededRollups, type KeyedSeries } from '../model/rolled-series.ts';
-import { SamplesNeeded } from '../sources/claim-lost.ts';
+import { AllSamplesNeeded } from '../sources/claim-lost.ts';
 import type { SeriesRequest } from '../sources/source.ts';
 
-/** @throws {SamplesNeeded} if condensed runs or rollups may have replaced stored samples of the series. */
+/** @throws {AllSamplesNeeded} if condensed runs or rollups may have replaced stored samples of the series. */
 export function requireSamples({ rollups }: Pick<SeriesRequest, 'rollups'>, series: KeyedSeries): void {
   const mayBeReplaced = series.rolled !== undefined && rollups?.ranges !== undefined;
-  if (mayBeReplaced || series.condensed !== undefined) throw new SamplesNeeded();
+  if (mayBeReplaced || series.condensed !== undefined) throw new AllSamplesNeeded();
 }
 
 /** True if the series had samples in the range that have expired. */

@@ -43,7 +43,7 @@ export class HistogramJoiner {
     private readonly secondReadsMax = SECOND_READS_MAX,
   ) {}
 
-  /** Hot path. @throws {SamplesNeeded} if a source has summarised a histogram. */
+  /** Hot path. @throws {AllSamplesNeeded} if a source has summarised a histogram. */
   add(batches: readonly Batch[]): readonly Batch[] {
     const isIdle = this.#parts.size === 0 && this.#unlabelled.length === 0;
     if (isIdle && !batches.some(mayHaveHistograms)) return batches;

@@ -6,8 +6,8 @@
  */
 export class ClaimLost extends Error {}
 
-/**
- * Thrown when a condensed series has more data in that time, a minute block is unreadable, or a source has
- * summarised a histogram or a delta series.
- */
+/** Thrown when a condensed series has more data in that time, or a minute block is unreadable. */
 export class SamplesNeeded extends Error {}
+
+/** Thrown when a source has summarised a histogram or a delta series, which exact rollups cannot serve. */
+export class AllSamplesNeeded extends SamplesNeeded {}

@@ -7,7 +7,7 @@ import { Pacer } from '../runtime/pacer.ts';
 import { QueryScheduler, SMALL_WORK_MAX } from '../runtime/query-scheduler.ts';
 import { createSources } from '../select/source-list.ts';
 import { BlockSource } from '../sources/blocks/block-source.ts';
-import { ClaimLost, SamplesNeeded } from '../sources/claim-lost.ts';
+import { AllSamplesNeeded, ClaimLost, SamplesNeeded } from '../sources/claim-lost.ts';
 import type { Barrier, FeedBatch } from '../sources/head/feed-protocol.ts';
 import { HeadSource } from '../sources/head/head-source.ts';
 import { Head } from '../sources/head/head.ts';
@@ -274,8 +274,10 @@ async function runWithFallbacks(
   try {
     return await run(context);
   } catch (error) {
-    if (error instanceof SamplesNeeded)
-      return runWithFallbacks(run, context.with({ needsSamples: true }), fallbacks);
+    if (error instanceof SamplesNeeded) {
+      const needsAllSamples = context.needsAllSamples || error instanceof AllSamplesNeeded;
+      return runWithFallbacks(run, context.with({ needsSamples: true, needsAllSamples }), fallbacks);
+    }
     const [next, ...rest] = fallbacks;
     if (!(error instanceof ClaimLost) || next === undefined) throw error;
     return runWithFallbacks(run, context.with({ sources: next() }), rest);

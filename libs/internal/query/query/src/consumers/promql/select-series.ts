@@ -138,7 +138,7 @@ export class StoredSeries implements SeriesSource {
       matchers: onlySelfReports ? [...matchers, SELF_REPORTS] : matchers,
       origin: onlySelfReports ? 'reported' : origin,
       scope: this.scope,
-      rollups: this.context.needsSamples ? rollups && { use: rollups.use } : rollups,
+      rollups: this.context.needsAllSamples ? rollups && { use: rollups.use } : rollups,
       startMs,
       endMs,
       steps,
