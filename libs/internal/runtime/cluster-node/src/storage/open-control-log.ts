@@ -1,5 +1,6 @@
 /** Opens the broker's log and its control group. */
-import { toFault } from '@ringwatch/kernel';
+import { CLUSTER_VERSION } from '@ringwatch/cluster';
+import { Fault, toFault } from '@ringwatch/kernel';
 import type { RaftThread } from '@ringwatch/raft-node';
 import { openRaft } from '../hosting/open-raft.ts';
 import { ControlGroup } from '../membership/control-group.ts';
@@ -44,6 +45,7 @@ async function openLog(options: StorageOptions): Promise<RaftThread> {
 async function openControl(raft: RaftThread, options: StorageOptions): Promise<ControlGroup> {
   try {
     const control = await ControlGroup.open(raft, options);
+    checkClusterVersion(control.state.clusterVersion, options.config.dataDir);
     const { before, member, nodeId } = options.membership;
     if (before !== undefined)
       await takeOverControlGroup(control, member.id, { nodeId, clock: options.clock });
@@ -54,4 +56,13 @@ async function openControl(raft: RaftThread, options: StorageOptions): Promise<C
     await raft.close();
     throw error;
   }
+}
+
+/** A later cluster version may change the meaning of data whose format this release can still read. */
+function checkClusterVersion(version: number, dataDir: string): void {
+  if (version <= CLUSTER_VERSION) return;
+  const detail =
+    `cannot open ${dataDir}: a later release finalised it at cluster version ${version}, and this release ` +
+    `supports up to ${CLUSTER_VERSION}; start the later release, or restore an earlier backup`;
+  throw new Fault('unimplemented', detail, { reason: 'later_cluster_version' });
 }
