@@ -1,6 +1,6 @@
 import { EXIT } from '@ringwatch/operator-client';
 import { afterEach, expect, test, vi } from 'vitest';
-import { ringwatch } from './command-line.suite.ts';
+import { ringwatch, typeAnswer } from './command-line.suite.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -27,6 +27,16 @@ test('store plan names only the limits that a fleet exceeds', async () => {
     '--query-head-bytes',
   ]);
   expect(await plan('500', '500', '15', '--imported')).toMatchObject({ rawBytes: 0, broker: { flags: [] } });
+});
+
+test('store plan tells a terminal how many brokers a load above two cores needs', async () => {
+  const warningFor = async (hosts: string, isTTY: boolean) => {
+    typeAnswer(() => '', isTTY);
+    return (await ringwatch('store', 'plan', hosts, '500', '15', '--imported')).stderr;
+  };
+  expect(await warningFor('10000', false)).toBe('');
+  expect(await warningFor('5000', true)).toBe('');
+  expect(await warningFor('10000', true)).toMatch(/cannot use 3.4 cores.*at least 6 brokers/);
 });
 
 test('store plan --days changes only the sizes of the history', async () => {

@@ -8,6 +8,7 @@ import {
   plural,
   estimateBroker,
   formatBrokerNeeds,
+  overloadWarning,
 } from '@ringwatch/operator-client';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
 import { DAY_MS } from '@ringwatch/samples/internal';
@@ -210,6 +211,8 @@ function addMoveAndPlanCommands(store: Command, context: CommandContext): void {
         rollupDays,
       });
       print({ ...needs, broker }, needsText(needs, historyDays) + formatBrokerNeeds(broker));
+      const warning = overloadWarning(broker);
+      if (warning !== undefined && process.stderr.isTTY) process.stderr.write(`${warning}\n`);
     });
 }
 

@@ -10,6 +10,9 @@ const HEAD = { seconds: 7_800, seriesBytes: 550, sampleBytes: 1.25, overhead: 1.
 /** The process, its threads and its caches. */
 const BASE = { cores: 0.05, memoryBytes: 0.75 * GIB };
 const HEADROOM = 1.25;
+/** The main thread does more than half of a broker's work. */
+const USABLE_CORES = 2;
+const REPLICAS = 3;
 const DEFAULT_LIMITS = {
   '--store-bytes-max': 32 * GIB,
   '--log-bytes-max': GIB,
@@ -89,4 +92,12 @@ export function formatBrokerNeeds({ cores, memoryBytes, diskBytes, flags }: Brok
   const sizes = `${formatBytes(memoryBytes)} of memory and, with the embedded store, ${disk}`;
   const limits = flags.length === 0 ? 'the default limits suffice' : `broker flags: ${flags.join(' ')}`;
   return `each of up to three brokers: about ${cores} cores, ${sizes}\n${limits}\n`;
+}
+
+/** Returns a warning if three brokers cannot carry the load, whatever their machines. */
+export function overloadWarning({ cores }: BrokerNeeds): string | undefined {
+  if (cores <= USABLE_CORES) return undefined;
+  const brokers = Math.ceil((REPLICAS * cores) / USABLE_CORES);
+  const remedy = `run at least ${brokers} brokers, each with ${REPLICAS}/${brokers} of these needs`;
+  return `warning: a broker cannot use ${cores} cores for ingest, only about ${USABLE_CORES}; ${remedy}`;
 }
