@@ -1,11 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { createServer as createProxy } from 'node:http';
 import { createServer } from 'node:https';
+import { connect } from 'node:net';
+import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { systemClock as clock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
 import { httpGet, type HttpSettings } from './http-client.ts';
+import { proxyAt } from './http-proxy.ts';
 import { serve, tempFile } from './prometheus/side-by-side.suite.ts';
 
 const get = (url: string, http: HttpSettings = {}) =>
@@ -46,6 +50,26 @@ test('a pooled connection serves only requests with its TLS settings', { tags: [
   expect(await get(url, { tls: { skipsVerification: true } })).toBe('false');
   await expect(get(url)).rejects.toThrow('self-signed');
   await expect(get(url, { tls: { ca: cert } })).rejects.toThrow('does not match');
+});
+
+test('a certificate that is rejected in a tunnel fails only its request', { tags: ['full'] }, async () => {
+  const [key, cert] = [tempFile('key.pem', ''), tempFile('cert.pem', '')];
+  const flags = 'req -x509 -newkey ed25519 -nodes -subj /CN=exporter'.split(' ');
+  execFileSync('openssl', [...flags, '-keyout', key, '-out', cert], { stdio: 'ignore' });
+  const server = createServer({ key: readFileSync(key), cert: readFileSync(cert) });
+  const [host, port] = (await serve((_, response) => response.end('ok'), server)).split(':');
+  const tunnels = createProxy().on('connect', (_, client) => {
+    client.write('HTTP/1.1 200 OK\r\n\r\n');
+    pipeline(client, connect(Number(port), host), client, () => undefined);
+  });
+  const proxy = proxyAt(`http://${await serve(() => undefined, tunnels)}`, '');
+  const url = 'https://exporter.invalid';
+  const ca = { file: cert };
+  for (let round = 0; round < 20; round++) {
+    await expect(get(url, { proxy })).rejects.toThrow('self-signed');
+    await expect(get(url, { proxy, tls: { ca } })).rejects.toThrow('does not match');
+  }
+  expect(await get(url, { proxy, tls: { ca, serverName: 'exporter' } })).toBe('ok');
 });
 
 test('any certificate of the chain can be the trust anchor', { tags: ['full'] }, async () => {
