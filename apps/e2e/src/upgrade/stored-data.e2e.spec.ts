@@ -39,6 +39,7 @@ import {
 import { ACTIVE_SILENCE, DASHBOARD } from './version-8-documents.ts';
 import { expectDocuments, expectElection, expectLongSeries, expectRollups } from './version-8-read-back.ts';
 import { ARCHIVED_HOURS, BUILT_HOURS } from './version-8-series.ts';
+import { hasBuiltRollups } from './version-8-writer.ts';
 import {
   expectControlState,
   expectDeliveries,
@@ -57,13 +58,9 @@ const RELEASES_WITH_BACKUPS = [LAST_RELEASE, '0.4.0', '0.3.0'];
  */
 const UNFINALISED_RELEASES = new Set(['3ab8ab0', '0eb16cb', '0.2.0', '0.3.0', '0.4.0']);
 
-function listStores(release: string): FixtureId['store'][] {
-  return release === '0.5.0' ? ['embedded'] : ['embedded', 'redis'];
-}
-
 const CASES: Case[] = [
   ...[LAST_RELEASE, ...RELEASES_BEFORE_VERSION_11].flatMap((release) =>
-    listStores(release).flatMap((store) =>
+    (['embedded', 'redis'] as const).flatMap((store) =>
       (['clean', 'killed'] as const).map((stop) => ({ release, store, stop, brokers: 3 })),
     ),
   ),
@@ -142,11 +139,14 @@ for (const one of CASES) {
       }
       expect(version8 === undefined).toBe(RELEASES_BEFORE_VERSION_8.includes(id.release));
       if (version8 !== undefined) {
+        // From version 11, both partitions have blocks in a bucket, which the host `built` does not use.
+        const precedesBlocks = version11 !== undefined && id.store === 'redis';
         for (const broker of brokers) {
           await expectLongSeries(broker, version8);
           await expectRollups(broker, ARCHIVED_HOURS);
-          await expectRollups(broker, BUILT_HOURS);
+          await expectRollups(broker, BUILT_HOURS, precedesBlocks);
         }
+        if (precedesBlocks) expect(await hasBuiltRollups(system.broker)).toBe(true);
         await expectDocuments(system, version8);
         await expectElection(system, brokers[0] as BrokerQueries);
       }
@@ -159,7 +159,7 @@ for (const one of CASES) {
 }
 
 const BACKUPS = RELEASES_WITH_BACKUPS.flatMap((release) =>
-  listStores(release).map((store) => ({ release, store })),
+  (['embedded', 'redis'] as const).map((store) => ({ release, store })),
 );
 
 for (const { release, store } of BACKUPS) {

@@ -27,8 +27,15 @@ export async function expectLongSeries(broker: BrokerQueries, { long }: Version8
   expect(await storedPoints(broker, `{job="${series.LONG_JOB}"}`)).toEqual(writtenPoints(long));
 }
 
-/** A broker serves every hour from rollups, with the results of the samples that were written. */
-export async function expectRollups(broker: BrokerQueries, rolledUp: series.RolledUpHours): Promise<void> {
+/**
+ * A broker serves every hour from rollups, with the results of the samples that were written.
+ * @param precedesBlocks whether the partition has later blocks. Rollups then replace no stored samples.
+ */
+export async function expectRollups(
+  broker: BrokerQueries,
+  rolledUp: series.RolledUpHours,
+  precedesBlocks = false,
+): Promise<void> {
   const { name, start, hours } = rolledUp;
   const range = { startMs: (start + HOUR) * 1_000, endMs: (start + hours * HOUR) * 1_000 };
   for (const { labels, values } of series.rolledUpSeries(rolledUp)) {
@@ -59,7 +66,7 @@ export async function expectRollups(broker: BrokerQueries, rolledUp: series.Roll
       };
       // Sealed samples serve their hours until they expire.
       if (rolledUp === series.BUILT_HOURS && tiers.blocks > 0) continue;
-      expect(tiers.rollupHours, `the rollup hours of ${expression}`).toBeGreaterThan(0);
+      expect(tiers.rollupHours > 0, `whether rollups serve ${expression}`).toBe(!precedesBlocks);
     }
   }
 }

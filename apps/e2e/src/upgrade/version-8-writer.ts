@@ -93,7 +93,7 @@ async function addSilences(gateway: string): Promise<void> {
 }
 
 /** A broker that is still connecting to Redis may respond with 503. */
-async function hasBuiltRollups(broker: string): Promise<boolean> {
+export async function hasBuiltRollups(broker: string): Promise<boolean> {
   const url = `${broker}/api/v1/backup/rollups?hostId=${series.BUILT_HOURS.name}&source=imported&start=0`;
   const { status, body } = await exchange(url);
   return status === 200 && (body['records'] as unknown[]).length > 0;
