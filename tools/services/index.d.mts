@@ -164,6 +164,7 @@ export function startNodeExporter(
 ): Promise<(Server & { readonly version: string }) | Missing>;
 /** The server accepts samples at `/api/v1/write`. */
 export function startPrometheus(options?: {
+  readonly folder?: string;
   readonly files?: Readonly<Record<string, string>>;
   readonly configuration?: string;
   readonly args?: readonly string[];

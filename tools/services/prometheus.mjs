@@ -7,7 +7,7 @@ import { dataFolder, freePort, startProcess } from './server-process.mjs';
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Starts a Prometheus with a fresh data directory. It accepts remote writes.
+ * Starts a Prometheus in `options.folder`, or in a fresh directory. It accepts remote writes.
  * @param options `configuration` is the text of prometheus.yml. By default nothing is scraped.
  *   `files` has the texts of further files in its folder, by name.
  * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
@@ -15,7 +15,7 @@ const PROBE_TIMEOUT_MS = 1_000;
 export async function startPrometheus(options = {}) {
   const program = await findProgram('prometheus');
   if (program.reason !== undefined) return program;
-  const data = await dataFolder(undefined, 'prometheus');
+  const data = await dataFolder(options.folder, 'prometheus');
   const configuration = join(data.path, 'prometheus.yml');
   await writeFile(configuration, options.configuration ?? '');
   for (const [name, text] of Object.entries(options.files ?? {}))
