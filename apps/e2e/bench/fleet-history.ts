@@ -12,8 +12,8 @@
  * 4. A row sends the requests of a page as a browser does, past the result caches. The servers take turns,
  *    and a figure is the median of three rounds. It has the CPU of the broker, the gateway and Redis,
  *    including their idle CPU. A ratio is ringwatch's figure over that of the server in `against`.
- * 5. The baseline gets the requests of the pages of release 0.4.0. VictoriaMetrics gets the PromQL rows, and
- *    the fleet page in both forms.
+ * 5. The baseline gets the requests of the pages of release 0.4.0. The peers get the PromQL rows, and
+ *    VictoriaMetrics the fleet page in both forms.
  * 6. The row `rule` times the evaluations of a five-minute CPU rate of all hosts: alone, and while the four
  *    queries of the fleet page of 0.4.0 are repeated over six hours.
  * 7. The run fails if a server lacks a report, or if a response is an error, partial or empty.
@@ -26,6 +26,7 @@
  *   --bucket             With --redis: moves the history to a bucket in Redis before the rows
  *   --brokers 1          Further brokers join before the rows
  *   --victoria           Compares with VictoriaMetrics
+ *   --prometheus         Compares with Prometheus
  *   --baseline CHECKOUT  Compares with another built checkout
  *   --data FOLDER        Keeps the data for later runs
  *   --rows REGEX         Selects rows by their names, such as "fleet page, 24 h" and "rule"
@@ -42,16 +43,17 @@ import { parseArgs } from 'node:util';
 import { stopAll } from '@ringwatch/testing';
 import { ROOT, turnOffSelfReports } from '../src/system.ts';
 import { measurePages } from './fleet-history/browser.ts';
-import { QUERY_TIMEOUT_MS, type Page } from './fleet-history/client.ts';
+import { QUERY_TIMEOUT_MS, type Page, type Peer } from './fleet-history/client.ts';
 import { measureCpu, median, printFigures, ROUNDS, type Contender } from './fleet-history/figures.ts';
 import * as former from './fleet-history/former-pages.ts';
 import { findLatestEnd, History, HOUR } from './fleet-history/history.ts';
 import * as pages from './fleet-history/pages.ts';
+import { openPrometheus } from './fleet-history/prometheus.ts';
 import { measureRule } from './fleet-history/rule-latency.ts';
 import { serve, type ServedSystem } from './fleet-history/served-system.ts';
 import { prepareFolder } from './fleet-history/stages.ts';
 import { sumBlockBytes } from './fleet-history/system.ts';
-import { openVictoria, type Victoria } from './fleet-history/victoria.ts';
+import { openVictoria } from './fleet-history/victoria.ts';
 
 interface Row {
   readonly name: string;
@@ -68,6 +70,7 @@ const ROWS: readonly Row[] = [
   { name: 'CPU by mode', create: pages.cpuByMode, isPromql: true },
   { name: 'Grafana panel', create: pages.grafanaPanel, isPromql: true },
 ];
+const VICTORIA = 'VictoriaMetrics';
 const CROWD_HOURS = 6;
 /** The allocator's settings are those of the launcher and the images. */
 const ALLOCATOR_ENV = {
@@ -91,6 +94,7 @@ const { values: flags } = parseArgs({
     bucket: { type: 'boolean', default: false },
     brokers: { type: 'string', default: '1' },
     victoria: { type: 'boolean', default: false },
+    prometheus: { type: 'boolean', default: false },
     baseline: { type: 'string' },
     data: { type: 'string' },
     rows: { type: 'string', default: '' },
@@ -113,7 +117,7 @@ const deployment = {
 };
 /** By name. This checkout is the first. */
 const systems = new Map<string, ServedSystem>();
-let victoria: Victoria | undefined;
+const peers = new Map<string, Peer>();
 
 function createDataFolder(): string {
   const root = flags.data ?? mkdtempSync(join(tmpdir(), 'ringwatch-fleet-history-'));
@@ -152,7 +156,9 @@ async function startServers(): Promise<void> {
     const sizes = prepared.map(({ name, stage }) => ({ name, value: sumBlockBytes(stage) / samples }));
     printFigures('disk of all blocks', 'bytes per sample', sizes);
   }
-  if (flags.victoria) victoria = await openVictoria(history, join(dataFolder, 'victoria'));
+  if (flags.victoria) peers.set(VICTORIA, await openVictoria(history, join(dataFolder, 'victoria')));
+  if (flags.prometheus)
+    peers.set('Prometheus', await openPrometheus(history, join(dataFolder, 'prometheus')));
   for (const { name, subject, stage } of prepared) systems.set(name, await serve(subject, stage, deployment));
 }
 
@@ -162,15 +168,13 @@ async function listContenders(row: Row, view: pages.View): Promise<Contender[]> 
   const contenders: Contender[] = [];
   for (const [name, server] of systems)
     contenders.push({ name, server, page: name === 'baseline' ? await createFormer() : page });
-  if (victoria === undefined || !row.isPromql) return contenders;
-  const server = { ...victoria, pids: [victoria.pid] };
-  contenders.push({ name: 'VictoriaMetrics', server, page });
-  if (row.createFormer !== undefined)
-    contenders.push({
-      name: 'VictoriaMetrics with the requests of 0.4.0',
-      server,
-      page: await createFormer(),
-    });
+  if (!row.isPromql) return contenders;
+  for (const [name, peer] of peers) {
+    const server = { ...peer, pids: [peer.pid] };
+    contenders.push({ name, server, page });
+    if (name === VICTORIA && row.createFormer !== undefined)
+      contenders.push({ name: `${name} with the requests of 0.4.0`, server, page: await createFormer() });
+  }
   return contenders;
 }
 
@@ -217,7 +221,7 @@ try {
   console.error(error);
   process.exitCode = 1;
 }
-await victoria?.stop();
+for (const peer of peers.values()) await peer.stop();
 await stopAll();
 // The exit also ends the servers of an interrupted stage.
 process.exit();

@@ -1,5 +1,6 @@
 /** Sends requests as a browser does, but past the result caches. An incomplete response is an error. */
 import type { RangeRequest } from '@ringwatch/dashboards/internal/pages';
+import type { Server } from '../../../../tools/services/index.mjs';
 import type { History } from './history.ts';
 
 /** `fetch` itself waits 300 s for a response. */
@@ -11,6 +12,9 @@ export interface Endpoint {
   /** The base URL of the Prometheus API. */
   readonly prometheusUrl: string;
 }
+
+/** A server that ringwatch is compared with. */
+export type Peer = Server & Endpoint;
 
 /** Sends the requests of a page or a chart, and resolves after the last response. */
 export type Page = (endpoint: Endpoint, signal?: AbortSignal) => Promise<unknown>;

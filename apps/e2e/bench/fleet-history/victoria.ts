@@ -7,7 +7,7 @@ import { hostIdOf } from '../../src/fleet/host-models.ts';
 import { untilIdle } from '../../src/process-usage.ts';
 import { required } from '../../src/prometheus/reference-programs.ts';
 import { until } from '../../src/until.ts';
-import { countStoredReports, QUERY_TIMEOUT_MS, type Endpoint } from './client.ts';
+import { countStoredReports, QUERY_TIMEOUT_MS, type Peer } from './client.ts';
 import { GROUPS, groupOf, QUERIED_METRICS, type History } from './history.ts';
 import { buildOnce } from './stages.ts';
 
@@ -22,16 +22,14 @@ const IDLE_TIMEOUT_MS = 1_200_000;
 /** A line of the text import may have 10 MB. */
 const LINE_SAMPLES = 100_000;
 
-export type Victoria = Server & Endpoint;
-
-export async function openVictoria(history: History, folder: string): Promise<Victoria> {
+export async function openVictoria(history: History, folder: string): Promise<Peer> {
   await buildOnce(folder, (partial) => load(history, partial));
   const server = await start(folder);
   await awaitHosts(server, history, history.hosts);
   return server;
 }
 
-async function start(folder?: string): Promise<Victoria> {
+async function start(folder?: string): Promise<Peer> {
   const server = await required(startVictoriaMetrics({ args: FLAGS, ...(folder && { folder }) }));
   return { ...server, prometheusUrl: server.url };
 }
@@ -72,7 +70,7 @@ async function encodeHost(history: History, host: number): Promise<ArrayBuffer> 
 }
 
 /** Waits until the server has all reports of these hosts, and has merged them. */
-async function awaitHosts(server: Victoria, history: History, hosts: readonly number[]): Promise<void> {
+async function awaitHosts(server: Peer, history: History, hosts: readonly number[]): Promise<void> {
   await post(server, '/internal/force_flush', '');
   if (!(await untilIdle([server.pid], IDLE_TIMEOUT_MS)))
     throw new Error(`VictoriaMetrics is still busy after ${IDLE_TIMEOUT_MS} ms`);
