@@ -4,13 +4,14 @@
  * 1. Each host has 500 series. A restart flushes the first 30 minutes, and five more arrive scrape by scrape.
  * 2. ringwatch's clock is set to the middle of a window, because the position in the window affects the cost.
  * 3. Rules and self-reports are off. cpu-comparison.ts has the method of the measurement.
- * 4. The run fails unless ringwatch returns the same results as Prometheus.
+ * 4. The run fails unless ringwatch returns the same results as Prometheus. VictoriaMetrics computes rates
+ *    differently, so its results are not checked.
  *
- * usage: npm run bench -- query cpu [hosts, default 200] [--redis | --both-stores] [--brokers N]
+ * usage: npm run bench -- query cpu [hosts, default 200] [--redis | --both-stores] [--brokers N] [--victoria]
  */
 import { parseArgs } from 'node:util';
 import { stopAll } from '@ringwatch/testing';
-import { startPrometheus, startRedis } from '../../../tools/services/index.mjs';
+import { startPrometheus, startRedis, startVictoriaMetrics } from '../../../tools/services/index.mjs';
 import { QuerySystem } from '../src/prometheus/query-system.ts';
 import { required } from '../src/prometheus/reference-programs.ts';
 import { remoteWrite } from '../src/prometheus/remote-write.ts';
@@ -24,11 +25,14 @@ import { importedQueries, nodeSeries } from './imported-workload.ts';
 const WINDOW_SECONDS = 600;
 const HISTORY_WINDOWS = 3;
 
-const { values: flags, positionals } = parseArgs({ allowPositionals: true, options: STORE_OPTIONS });
+const options = { ...STORE_OPTIONS, victoria: { type: 'boolean' } } as const;
+const { values: flags, positionals } = parseArgs({ allowPositionals: true, options });
 const hosts = Number(positionals[1] ?? 200);
 const brokers = Number(flags.brokers);
 if (![hosts, brokers].every((value) => Number.isInteger(value) && value > 0))
-  throw new Error('usage: npm run bench -- query cpu [HOSTS] [--redis | --both-stores] [--brokers N]');
+  throw new Error(
+    'usage: npm run bench -- query cpu [HOSTS] [--redis | --both-stores] [--brokers N] [--victoria]',
+  );
 const liveStart = (Math.floor(Date.now() / 1_000 / WINDOW_SECONDS) - 1) * WINDOW_SECONDS;
 const end = liveStart + WINDOW_SECONDS / 2;
 const fleet = new ExporterFleet(hosts, nodeSeries((end - 86_400) * 1_000));
@@ -52,6 +56,18 @@ async function loadPrometheus(): Promise<Target> {
   running.push(server);
   await writeHistory(server.url);
   return { name: 'Prometheus', writeUrl: server.url, url: server.url, pids: [server.pid] };
+}
+
+async function loadVictoria(): Promise<Target> {
+  const args = ['-search.disableCache', '-search.latencyOffset=0s'];
+  const server = await required(startVictoriaMetrics({ args }));
+  running.push(server);
+  await writeHistory(server.url);
+  await write([server.url], liveStart, end, SCRAPE_SECONDS);
+  await (await fetch(`${server.url}/internal/force_flush`)).text();
+  const target = { name: 'VictoriaMetrics', writeUrl: server.url, url: server.url, pids: [server.pid] };
+  await comparison.warmUp(target);
+  return target;
 }
 
 async function loadSystem(store: Store): Promise<Target> {
@@ -80,6 +96,7 @@ try {
     await comparison.warmUp(target);
     await comparison.check(target, reference);
   }
+  if (flags.victoria === true) targets.push(await loadVictoria());
   await comparison.compare(targets);
 } finally {
   await Promise.all(running.map((server) => server.stop()));
