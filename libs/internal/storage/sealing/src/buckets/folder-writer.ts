@@ -252,6 +252,8 @@ export class FolderWriter implements CompactedHistory {
     const sizes = new Map(listing.objects.map(({ name, bytes }) => [name, bytes]));
     const unlisted = findUnlisted(listing, this.folder).slice(0, NAMES_PER_ENTRY);
     if (unlisted.length > 0) await this.claim.commit({ kind: 'change', id: this.id, retired: unlisted });
+    // After a slow request, the catalogue may have blocks that the next writer added after the listing.
+    this.claim.check();
     this.#missing = this.blocksOf().flatMap(({ name, bytes }) => (sizes.get(name) === bytes ? [] : name));
     for (const block of this.blocksOf()) {
       const minutes = minuteBlockOf(block);

@@ -172,8 +172,9 @@ const BUGS: Record<Store, Record<string, () => unknown>> = {
 };
 
 /** The other planted bugs lose or revive rows. */
-const VIOLATIONS: Record<string, string> = {
-  'a late proposal takes effect': 'unreadable',
+const VIOLATIONS: Record<string, string | RegExp> = {
+  // The catalogue lists a deleted object. A read reports it as a gap, or fails.
+  'a late proposal takes effect': /unreadable|its file is missing/,
   'late data does not reopen a sweep': 'wrong sealed range',
   'retired objects stay': 'wrong objects',
 };
