@@ -1,47 +1,15 @@
 /** Brokers even out a skewed write load, and no write fails while leaderships are transferred. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { xxh32 } from '@ringwatch/hash-ring';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
-import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { BrokerCluster } from './broker-cluster.ts';
 import { clusterAt, settled } from './cluster-state.ts';
+import { keepWriting } from './unretried-writes.ts';
 
 const PARTITIONS = 16;
 const FLAGS = ['--hold-down-ms', '1000', '--no-evaluate-rules', '--leader-balance-interval-ms', '1000'];
-const METRICS = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`metric_${i}`, i]));
 
 afterEach(() => stopAll());
-
-/** Writes reports and samples without retries. @returns the failures. */
-async function keepWriting(
-  { http }: ChildApp,
-  hostIds: readonly string[],
-  signal: AbortSignal,
-): Promise<string[]> {
-  const failures: string[] = [];
-  while (!signal.aborted) {
-    const nowMs = Date.now();
-    const body = JSON.stringify(
-      hostIds.map((hostId) => ({ hostId, timestamp: nowMs / 1_000, metrics: METRICS })),
-    );
-    const response = await fetch(`${http}/api/v1/reports`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body,
-    });
-    const text = await response.text();
-    if (!text.includes('"items":[]')) failures.push(text);
-    const series = hostIds.map((instance) => ({
-      labels: { __name__: 'level', job: 'node', instance },
-      timesMs: [nowMs],
-      values: [1],
-    }));
-    await remoteWrite(http, encodeWriteRequest(series)).catch((error: Error) => failures.push(error.message));
-    await delay(1);
-  }
-  return failures;
-}
 
 test.each([3, 4])('%i brokers relieve a broker that leads most hosts', { timeout: 180_000 }, async (size) => {
   const { brokers } = await BrokerCluster.start(size, undefined, FLAGS);

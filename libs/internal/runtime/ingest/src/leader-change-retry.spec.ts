@@ -27,6 +27,9 @@ test.each([
   faultOf('no_leader'),
   faultOf('proposal_dropped'),
   faultOf('proposal_superseded'),
+  faultOf('draining'),
+  faultOf('unavailable'),
+  faultOf('no_connection'),
   faultOf('partition_unavailable', faultOf('proposal_dropped')),
 ])('writes that meet $reason are stored in order, and delay no other partition', async (refusal) => {
   const partition = new Partition(refusal);

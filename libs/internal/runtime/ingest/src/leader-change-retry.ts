@@ -1,6 +1,6 @@
 /**
- * Repeats a write that meets a change of its partition's leader, so that a leadership transfer fails no
- * request. A repeated write is idempotent.
+ * Repeats a write that meets a change of its partition's leader, so that neither a leadership transfer nor
+ * a leader's stop fails a request. A repeated write is idempotent.
  *
  * 1. A partition's writes share one deadline. After it they fail at once, until a write succeeds, so a
  *    partition without a quorum does not delay every request.
@@ -14,7 +14,16 @@ export const LEADER_WAIT_MS_MAX = 2_000;
 const PAUSE_MS = 50;
 /** After this time without a refusal, the next refusal counts as another change. */
 export const CHANGE_EXPIRY_MS = 30_000;
-const LEADER_CHANGE_REASONS = new Set(['not_leader', 'no_leader', 'proposal_dropped', 'proposal_superseded']);
+const LEADER_CHANGE_REASONS = new Set([
+  'not_leader',
+  'no_leader',
+  'proposal_dropped',
+  'proposal_superseded',
+  // A stopping leader ends its calls and closes its port before every broker knows of its successor.
+  'draining',
+  'unavailable',
+  'no_connection',
+]);
 
 /** Times are monotonic. */
 interface LeaderChange {
