@@ -33,6 +33,7 @@ const ALONE = [
   'src/alerts/built-in-rules.',
   'src/chaos/agent.',
   'src/cluster/certificates.',
+  'src/cluster/graceful-stop.',
   'src/raft/raft.',
   'src/install/kubernetes/hundred-nodes.',
   'src/install/kubernetes/rollout.',

@@ -149,3 +149,25 @@ test('a stopping leader tries the active members, longest log first', async () =
   await handedOver;
   expect([asked, group.lead]).toEqual([[2, 5], 5]);
 });
+
+test.each([
+  { activeAtMs: 200, lead: 2 },
+  { activeAtMs: Infinity, lead: 1 },
+])('a stopping leader briefly waits for an active member ($activeAtMs ms)', async ({ activeAtMs, lead }) => {
+  const clock = new FakeClock();
+  const startMs = clock.monotonicMs();
+  const group = {
+    lead: 1,
+    term: 2,
+    readIndex: async () => 1,
+    status: async () => ({
+      progress: [{ id: 2, match: 1, isActive: clock.monotonicMs() - startMs >= activeAtMs }],
+    }),
+    transferLeadership: async (to: number) => void (group.lead = to),
+  };
+  const { partition } = await openOver(group, clock);
+  const handedOver = partition.handOver();
+  await clock.advance(600);
+  await handedOver;
+  expect(group.lead).toBe(lead);
+});

@@ -166,14 +166,28 @@ export class HostedPartition {
     const { nodeId, clock } = this.#options;
     const group = this.#group;
     if (group?.lead !== nodeId || group.members?.voters.length === 1) return;
-    const { progress } = await group.status();
-    const others = progress.filter(({ id, isActive }) => id !== nodeId && isActive);
     // A member that has just restarted may still be unreachable, so try each in turn.
-    for (const { id } of others.toSorted((a, b) => b.match - a.match)) {
+    for (const id of await this.#findSuccessors(group)) {
       await group.transferLeadership(id);
       const untilMs = clock.monotonicMs() + HAND_OVER_MS;
       while (group.lead === nodeId && clock.monotonicMs() < untilMs) await sleep(clock, APPLIED_POLL_MS);
       if (group.lead !== nodeId) return;
+    }
+  }
+
+  /**
+   * Returns the other active members, longest log first. Each quorum check marks all members as inactive until
+   * their next response, so an empty result is read again.
+   */
+  async #findSuccessors(group: ThreadGroup): Promise<NodeId[]> {
+    const { nodeId, clock } = this.#options;
+    const untilMs = clock.monotonicMs() + HAND_OVER_MS;
+    for (;;) {
+      const { progress } = await group.status();
+      const others = progress.filter(({ id, isActive }) => id !== nodeId && isActive);
+      if (others.length > 0 || group.lead !== nodeId || clock.monotonicMs() >= untilMs)
+        return others.toSorted((a, b) => b.match - a.match).map(({ id }) => id);
+      await sleep(clock, APPLIED_POLL_MS);
     }
   }
 
