@@ -128,7 +128,8 @@ test.each([
       // Half of these samples expire while the broker is down.
       setClock(Math.min(end + RUN_DAYS * DAY, END + 1_800));
       await system.restart();
-      await confirmClock(system.broker.http);
+      // The clock of Redis is not shifted. After a real stop, it would have lost them without rollups.
+      if (!usesRedis) await confirmClock(system.broker.http);
       // The embedded store rolls a day up once it is over.
       const start = Math.floor(Math.min(end - 1, END - DAY) / DAY) * DAY;
       const lastDay = { hostId: 'shop', source: 'imported', start };
@@ -136,6 +137,7 @@ test.each([
         'the rollups',
         async () => (await get(`${system.broker.http}/api/v1/backup/rollups`, lastDay)).records?.length > 0,
       );
+      if (usesRedis) await confirmClock(system.broker.http);
     }
     await checkChart(system);
 
