@@ -40,6 +40,8 @@ const ELSEWHERE = [
   'Broker pods keep crashing after a corrected upgrade',
   // health.e2e.spec.ts.
   'A start has omitted a flag',
+  // storage/corrupt-replica.full.e2e.spec.ts.
+  'A history block is corrupt or cannot be written',
 ];
 
 afterAll(stopAll);

@@ -8,8 +8,8 @@ const SUITES = [
   { name: 'self-reports', tags: [], load: () => import('./self-reports.suite.ts') },
   { name: 'targets', tags: [], load: () => import('./targets.suite.ts') },
   { name: 'load and backups', tags: [], load: () => import('./load.suite.ts') },
-  // The last three suites leave an invalid document and a killed broker behind.
   { name: 'the Configuration view', tags: PAGE, load: () => import('./page-configuration.suite.ts') },
+  // The last two suites leave a killed broker behind.
   { name: 'the Brokers view', tags: PAGE, load: () => import('./page-brokers.suite.ts') },
   { name: 'a lost broker', tags: [], load: () => import('./lost-broker.suite.ts') },
 ];

@@ -53,6 +53,9 @@ test('the view shows documents, their diffs and the state of each consumer', asy
   await page.getByLabel('Find').fill('no such text');
   await page.getByText('No document matches the search.').waitFor(WAIT);
 
+  await fetch(`${system.configSync}/v1/kv/ringwatch/config/feature-flags/edited`, { method: 'DELETE' });
+  await expect.poll(states, WAIT).toEqual(Array(CONSUMERS).fill('current'));
+
   let status = 503;
   await page.route('**/api/v1/configuration', (route) => route.fulfill({ status, json: {} }));
   await page.getByText('Cannot load the configuration').waitFor(WAIT);
