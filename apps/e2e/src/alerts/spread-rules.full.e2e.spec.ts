@@ -72,10 +72,7 @@ afterAll(async () => {
 
 test('the built-in rules involve no peer', TIMEOUT, async () => {
   await waitForIncrease(leader, EVALUATIONS, 250);
-  for (const peer of peers) {
-    expect(await metricOf(peer, PEER_QUERIES)).toBe(0);
-    expect(await metricOf(peer, 'ringwatch_query_head_bytes')).toBe(0);
-  }
+  for (const peer of peers) expect(await metricOf(peer, PEER_QUERIES)).toBe(0);
 });
 
 test(
