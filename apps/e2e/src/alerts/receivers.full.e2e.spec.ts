@@ -16,6 +16,8 @@ import { openMailbox } from './mailbox.ts';
 const WAIT = { timeout: 180_000, interval: 1_000 };
 /** Longer than a failover, the repetition of alerts and the group wait together. */
 const QUIET_MS = 110_000;
+/** The default time between two messages of a group. */
+const GROUP_INTERVAL_MS = 300_000;
 
 const mailbox = await openMailbox();
 const posts: { path: string | undefined; text: string | undefined }[] = [];
@@ -90,7 +92,7 @@ test('50 offline hosts give one message, none while silenced, and one when they 
   const survivor = `http://${members.find(({ id }) => id !== leader)?.addresses['http']}`;
   const chat = () => posts.flatMap(({ text }) => text?.match(/^.*(?= `HostOffline`)/) ?? []);
   await expect
-    .poll(async () => (await reportAll(survivor)) && chat(), WAIT)
+    .poll(async () => (await reportAll(survivor)) && chat(), { ...WAIT, timeout: GROUP_INTERVAL_MS })
     .toEqual(['[FIRING:50]', '[RESOLVED:50]']);
   await expect.poll(() => mailbox.subjects(), WAIT).toEqual([subjectOf('FIRING'), subjectOf('RESOLVED')]);
   const files = readdirSync(system.data, { recursive: true, encoding: 'utf8' }).filter((name) =>
