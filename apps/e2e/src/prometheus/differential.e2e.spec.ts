@@ -59,9 +59,14 @@ async function startSystem(flags: readonly string[], brokers = 1): Promise<Query
   return system;
 }
 
-/** Starts a system that has `reports` only in its store. A test awaits the result later. */
-function storing(reports: readonly Report[], flags: readonly string[], brokers = 1): Promise<QuerySystem> {
-  const prepared = startSystem(flags, brokers).then(async (system) => {
+/** Applies to the processes that start from now on. */
+function setClock(timeMs: number): void {
+  for (const [name, value] of Object.entries(shiftedClockEnv(timeMs))) vi.stubEnv(name, value);
+}
+
+/** Puts `reports` only into the system's store. A test awaits the result later. */
+function storing(reports: readonly Report[], starting: Promise<QuerySystem>): Promise<QuerySystem> {
+  const prepared = starting.then(async (system) => {
     await system.send(reports);
     await system.moveLogToStore();
     return system;
@@ -103,7 +108,7 @@ function hasData(request: ApiRequest): boolean {
 
 describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${programsNote})`, TIMEOUT, () => {
   beforeAll(async () => {
-    for (const [name, value] of Object.entries(shiftedClockEnv(CLOCK_START_MS))) vi.stubEnv(name, value);
+    setClock(CLOCK_START_MS);
     const prometheus = await startServer(startPrometheus());
     await writeToPrometheus(prometheus.url, fleet);
     const requests = [...reads, ...formats, ...invalid];
@@ -146,19 +151,20 @@ describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${prog
         olderRedis: await startServer(startRedis()),
         scannedRedis: await startServer(startRedis()),
       };
+      // Any time before a host's first contact may be in Redis, from a former log. This system therefore
+      // meets its hosts at the boundary, so that its log alone can serve the newer reports.
+      setClock(BOUNDARY * 1_000);
+      const scanned = startSystem([...SHORT_WINDOW, ...NO_HEAD, '--redis-url', killedRedis.scannedRedis.url]);
+      await scanned;
+      setClock(CLOCK_START_MS);
       // A system on Redis waits for a window to end, so all systems are prepared at once.
       stored = {
-        embedded: storing(all, []),
-        redis: storing(all, [...SHORT_WINDOW, '--redis-url', redis.url]),
-        olderEmbedded: storing(older, LONG_WINDOW),
-        olderRedis: storing(older, [...SHORT_WINDOW, '--redis-url', killedRedis.olderRedis.url]),
-        scannedRedis: storing(older, [
-          ...SHORT_WINDOW,
-          ...NO_HEAD,
-          '--redis-url',
-          killedRedis.scannedRedis.url,
-        ]),
-        olderCluster: storing(older, [...LONG_WINDOW, '--query-source', 'peer'], 3),
+        embedded: storing(all, startSystem([])),
+        redis: storing(all, startSystem([...SHORT_WINDOW, '--redis-url', redis.url])),
+        olderEmbedded: storing(older, startSystem(LONG_WINDOW)),
+        olderRedis: storing(older, startSystem([...SHORT_WINDOW, '--redis-url', killedRedis.olderRedis.url])),
+        scannedRedis: storing(older, scanned),
+        olderCluster: storing(older, startSystem([...LONG_WINDOW, '--query-source', 'peer'], 3)),
       };
     });
 
