@@ -14,24 +14,30 @@ async function awaitReady({ http }: ChildApp): Promise<void> {
   await expect.poll(async () => (await fetch(`${http}/readyz`)).status, READY_WAIT).toBe(200);
 }
 
+/** Writes to all partitions through each of `brokers` until `action` ends. @returns the failures. */
+async function writeDuring(brokers: readonly ChildApp[], action: () => Promise<void>): Promise<string[]> {
+  const done = new AbortController();
+  const writers = brokers.map((broker, writer) => {
+    const hostIds = Array.from({ length: 32 }, (_, i) => `host-${writer}-${i}`);
+    return keepWriting(broker, hostIds, done.signal);
+  });
+  await action().finally(() => done.abort());
+  return (await Promise.all(writers)).flat();
+}
+
 // With five brokers, some forward to partitions of which they have no replica.
 test.each([3, 5])('a rolling restart of %i brokers fails no write at the other brokers', async (size) => {
   const cluster = await BrokerCluster.start(size);
-  await Promise.all(cluster.brokers.map(awaitReady));
-  const failures: string[] = [];
+  // The first writes of a new cluster can take longer than the wait for a leader.
+  await expect.poll(() => writeDuring(cluster.brokers, () => delay(LOAD_MS)), READY_WAIT).toEqual([]);
   for (const [index, stopping] of [...cluster.brokers].entries()) {
-    const done = new AbortController();
     const others = cluster.brokers.filter((broker) => broker !== stopping);
-    const writers = others.map((broker, writer) => {
-      const hostIds = Array.from({ length: 32 }, (_, i) => `host-${writer}-${i}`);
-      return keepWriting(broker, hostIds, done.signal);
+    const failures = await writeDuring(others, async () => {
+      await delay(LOAD_MS);
+      expect(await stopping.stop()).toBe(0);
+      await awaitReady(await cluster.restart(index));
+      await delay(LOAD_MS);
     });
-    await delay(LOAD_MS);
-    expect(await stopping.stop()).toBe(0);
-    await awaitReady(await cluster.restart(index));
-    await delay(LOAD_MS);
-    done.abort();
-    failures.push(...(await Promise.all(writers)).flat());
+    expect(failures).toEqual([]);
   }
-  expect(failures).toEqual([]);
 });

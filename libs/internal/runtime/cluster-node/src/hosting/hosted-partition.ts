@@ -176,8 +176,8 @@ export class HostedPartition {
   }
 
   /**
-   * Returns the other active members, longest log first. Each quorum check marks all members as inactive until
-   * their next response, so an empty result is read again.
+   * Returns the other active members, longest log first. Each quorum check marks all members as inactive
+   * until their next response, so an empty result is read again.
    */
   async #findSuccessors(group: ThreadGroup): Promise<NodeId[]> {
     const { nodeId, clock } = this.#options;
