@@ -1,13 +1,18 @@
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { CHANGE_EXPIRY_MS, LEADER_WAIT_MS_MAX, LeaderChangeRetry } from './leader-change-retry.ts';
+import {
+  CHANGE_EXPIRY_MS,
+  LEADER_WAIT_MS_MAX,
+  LeaderChangeRetry,
+  LOST_CONNECTION,
+} from './leader-change-retry.ts';
 
 const faultOf = (reason: string, cause?: Fault): Fault => new Fault('unavailable', reason, { reason, cause });
 
 class Partition {
   readonly clock = new FakeClock();
-  readonly retry = new LeaderChangeRetry(this.clock);
+  retry = new LeaderChangeRetry(this.clock);
   readonly stored: string[] = [];
 
   constructor(public refusal: Fault | undefined) {}
@@ -28,8 +33,6 @@ test.each([
   faultOf('proposal_dropped'),
   faultOf('proposal_superseded'),
   faultOf('draining'),
-  faultOf('unavailable'),
-  faultOf('no_connection'),
   faultOf('partition_unavailable', faultOf('proposal_dropped')),
 ])('writes that meet $reason are stored in order, and delay no other partition', async (refusal) => {
   const partition = new Partition(refusal);
@@ -67,3 +70,18 @@ test.each(['a success', 'a quiet period'])(
     expect(await later).toBeUndefined();
   },
 );
+
+test.each(['no_connection', 'unavailable'])('a write that meets %s waits only briefly', async (reason) => {
+  const refusal = faultOf(reason);
+  const partition = new Partition(refusal);
+  partition.retry = new LeaderChangeRetry(partition.clock, LOST_CONNECTION);
+  const duringStop = partition.write('a');
+  partition.refusal = undefined;
+  await partition.clock.advance(50);
+  expect(await duringStop).toBeUndefined();
+  partition.refusal = refusal;
+  const afterKill = partition.write('b');
+  await partition.clock.advance(LOST_CONNECTION.waitMsMax);
+  expect(await afterKill).toBe(refusal);
+  expect(await partition.write('c')).toBe(refusal);
+});

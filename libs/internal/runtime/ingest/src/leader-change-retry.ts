@@ -14,16 +14,25 @@ export const LEADER_WAIT_MS_MAX = 2_000;
 const PAUSE_MS = 50;
 /** After this time without a refusal, the next refusal counts as another change. */
 export const CHANGE_EXPIRY_MS = 30_000;
-const LEADER_CHANGE_REASONS = new Set([
-  'not_leader',
-  'no_leader',
-  'proposal_dropped',
-  'proposal_superseded',
-  // A stopping leader ends its calls and closes its port before every broker knows of its successor.
-  'draining',
-  'unavailable',
-  'no_connection',
-]);
+
+/** The faults after which a write is repeated, and for how long. */
+interface RetryRule {
+  readonly reasons: ReadonlySet<string>;
+  readonly waitMsMax: number;
+}
+
+const LEADER_CHANGE: RetryRule = {
+  reasons: new Set(['not_leader', 'no_leader', 'proposal_dropped', 'proposal_superseded', 'draining']),
+  waitMsMax: LEADER_WAIT_MS_MAX,
+};
+/**
+ * A stopping leader closes its port just before the last brokers know of its successor. The wait is short,
+ * because a killed leader causes the same faults, and waiting writes delay those of other partitions.
+ */
+export const LOST_CONNECTION: RetryRule = {
+  reasons: new Set(['no_connection', 'unavailable']),
+  waitMsMax: 100,
+};
 
 /** Times are monotonic. */
 interface LeaderChange {
@@ -36,11 +45,14 @@ export class LeaderChangeRetry {
   /** By partition. */
   readonly #changes = new Map<number, LeaderChange>();
 
-  constructor(private readonly clock: Clock) {}
+  constructor(
+    private readonly clock: Clock,
+    private readonly rule: RetryRule = LEADER_CHANGE,
+  ) {}
 
   /** The first attempt is synchronous, unless earlier writes are waiting. */
   async run<T>(partition: number, write: () => Promise<T>): Promise<T> {
-    const { clock } = this;
+    const { clock, rule } = this;
     const startMs = clock.monotonicMs();
     for (;;) {
       const pause = this.#changes.get(partition)?.pause;
@@ -50,9 +62,10 @@ export class LeaderChangeRetry {
         if (this.#changes.get(partition)?.pause === undefined) this.#changes.delete(partition);
         return outcome;
       } catch (error) {
-        if (!isLeaderChange(error)) throw error;
+        if (!isCoveredBy(rule, error)) throw error;
         const change = this.#recordRefusal(partition);
-        if (change.refusedMs >= Math.min(startMs, change.sinceMs) + LEADER_WAIT_MS_MAX) throw error;
+        const isOverdue = change.refusedMs >= startMs + LEADER_WAIT_MS_MAX;
+        if (isOverdue || change.refusedMs >= change.sinceMs + rule.waitMsMax) throw error;
         change.pause ??= sleep(clock, PAUSE_MS).then(() => {
           change.pause = undefined;
         });
@@ -72,7 +85,10 @@ export class LeaderChangeRetry {
 }
 
 export function withLeaderChangeRetry(partitions: IngestPartitions, clock: Clock): IngestPartitions {
-  const retry = new LeaderChangeRetry(clock);
+  const changes = new LeaderChangeRetry(clock);
+  const connections = new LeaderChangeRetry(clock, LOST_CONNECTION);
+  const retry = <T>(partition: number, write: () => Promise<T>): Promise<T> =>
+    changes.run(partition, () => connections.run(partition, write));
   return {
     count: partitions.count,
     seriesBudget: partitions.seriesBudget,
@@ -91,16 +107,16 @@ export function withLeaderChangeRetry(partitions: IngestPartitions, clock: Clock
         return partitions.writes.acceptsSamples;
       },
       submit: (partition, selection, checks) =>
-        retry.run(partition, () => partitions.writes.submit(partition, selection, checks)),
+        retry(partition, () => partitions.writes.submit(partition, selection, checks)),
       submitSamples: (partition, write, checks) =>
-        retry.run(partition, () => partitions.writes.submitSamples(partition, write, checks)),
+        retry(partition, () => partitions.writes.submitSamples(partition, write, checks)),
     },
   };
 }
 
 /** The cause of `partition_unavailable` is the fault of the presumed leader. */
-function isLeaderChange(error: unknown): boolean {
+function isCoveredBy(rule: RetryRule, error: unknown): boolean {
   if (!(error instanceof Fault)) return false;
-  if (error.reason === 'partition_unavailable') return isLeaderChange(error.cause);
-  return LEADER_CHANGE_REASONS.has(error.reason);
+  if (error.reason === 'partition_unavailable') return isCoveredBy(rule, error.cause);
+  return rule.reasons.has(error.reason);
 }
