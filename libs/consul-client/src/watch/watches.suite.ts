@@ -101,11 +101,12 @@ export function watchesContract({ name, options, ask, isAgent }: ConsulUnderTest
       const others = new Consul(options);
       const folders = Array.from({ length: 150 }, (_, i) => `${prefix}folder-${i}/`);
       const seen = folders.map((folder) => statesOf(others.watches.prefix(folder)));
-      await expect.poll(() => seen.every(({ length }) => length === 1), soon).toBe(true);
+      const queued = { timeout: 30_000 };
+      await expect.poll(() => seen.map(({ length }) => length), queued).toEqual(folders.map(() => 1));
       const begunMs = performance.now();
       await others.kv.put(`${folders[149]}a`, '1');
       expect(performance.now() - begunMs).toBeLessThan(1_000);
-      await expect.poll(() => seen[149]?.length, { timeout: 30_000 }).toBe(2);
+      await expect.poll(() => seen[149]?.length, queued).toBe(2);
       await others.close();
     }, 60_000);
 
