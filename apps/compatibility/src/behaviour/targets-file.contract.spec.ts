@@ -57,7 +57,8 @@ test.each(['data/targets.yml', 'link/t*.yml'])(
     const { query } = await launch(pattern);
     // A second reader with the same interval would have scraped by then.
     await expect.poll(() => query('count_over_time(jobs{job="own"}[5m])'), POLL).toBeGreaterThan(3);
-    expect(await query('sum(jobs)')).toBe(5);
+    // A scrape that exceeds its timeout of 1 s ends the series, so an instant query could be empty.
+    expect(await query('sum(max_over_time(jobs[5m]))')).toBe(5);
   },
 );
 
