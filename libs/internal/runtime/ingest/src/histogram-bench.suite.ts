@@ -165,11 +165,14 @@ export class HistogramBench {
       const outcome = this.onProposal(data.length);
       if (outcome === 'too large')
         return Promise.reject(new Fault('invalid_argument', outcome, { reason: 'entry_too_large' }));
-      if (outcome === 'dropped') return Promise.reject(new Fault('unavailable', outcome));
+      if (outcome === 'dropped')
+        return Promise.reject(new Fault('unavailable', outcome, { reason: 'stopped' }));
       // The memory log applies an entry at once.
       const index = propose(data);
       for (const group of entry.block.groups()) this.#readGroup(group);
-      return outcome === 'committed' ? index : Promise.reject(new Fault('unavailable', outcome));
+      return outcome === 'committed'
+        ? index
+        : Promise.reject(new Fault('unavailable', outcome, { reason: 'stopped' }));
     };
     return log;
   }

@@ -150,7 +150,7 @@ test.each(['unavailable', 'deadline_exceeded', 'resource_exhausted', 'data_loss'
   'a partition that fails with %s makes the request unavailable',
   async (code) => {
     const partitions = new Partitions();
-    partitions.failure = new Fault(code, 'failed');
+    partitions.failure = new Fault(code, 'failed', { reason: 'stopped' });
     await expect(
       partitions.store([
         ['a', 'x'],
@@ -191,7 +191,7 @@ test('metadata goes to the partition of its name, and again only after a change 
     const metadata = ['b_total', ''].map((name) => ({ name, type: 'counter', help, unit: '' }));
     return partitions.store([], ANYONE, { metadata });
   };
-  partitions.failure = new Fault('unavailable', 'down');
+  partitions.failure = new Fault('unavailable', 'down', { reason: 'stopped' });
   await expect(send('one')).rejects.toThrow('down');
   partitions.failure = undefined;
   for (const help of ['one', 'one', 'two']) await send(help);
