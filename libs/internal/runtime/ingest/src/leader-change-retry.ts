@@ -27,7 +27,7 @@ const LEADER_CHANGE: RetryRule = {
 };
 /**
  * A stopping leader closes its port just before the last brokers know of its successor. The wait is short,
- * because a killed leader causes the same faults, and waiting writes delay those of other partitions.
+ * because a killed leader causes the same faults, and waiting writes delay the writes to healthy partitions.
  */
 export const LOST_CONNECTION: RetryRule = {
   reasons: new Set(['no_connection', 'unavailable']),
