@@ -13,6 +13,7 @@ const RELEASE_COMMIT = 'f2b4a88d';
 const REPORTS = 100;
 
 interface PartitionStatus {
+  readonly hosts: number;
   readonly firstIndex: number;
   readonly appliedIndex: number;
 }
@@ -32,10 +33,13 @@ async function recover(
     const flags = store === 'redis' ? ['--redis', redis.url] : [];
     return (await shell.start('--brokers', brokers, ...flags)).code;
   };
+  const broker = `http://127.0.0.1:${shell.portBase}`;
   shell.variables = SHORT_LOG;
   for (const [i, store] of stores.entries()) {
     assert.equal(await startAs(release, store), undefined, shell.output);
-    await addTrimmedReports(shell);
+    await shell.addReports(REPORTS, '--broker', broker);
+    // Only reports that have left the log are missing from an embedded store that begins later.
+    if (store === 'redis') await awaitTrim(broker);
     if (i > 0) continue;
     assert.equal(await startAs(appMain('cli'), 'embedded'), 69, shell.output);
     assert.match(shell.output, /--redis URL --save/);
@@ -49,14 +53,14 @@ async function recover(
   trial.say(`after starts on ${stores.join(', ')}: all ${count} reports are back`);
 }
 
-async function addTrimmedReports(shell: OperatorShell): Promise<void> {
-  const broker = `http://127.0.0.1:${shell.portBase}`;
+async function awaitTrim(broker: string): Promise<void> {
   const read = async (): Promise<PartitionStatus[]> =>
     ((await (await fetch(`${broker}/api/v1/status`)).json()) as { partitions: PartitionStatus[] }).partitions;
-  await shell.addReports(REPORTS, '--broker', broker);
   const written = await read();
   const isTrimmed = async (): Promise<boolean> =>
-    (await read()).every(({ firstIndex }, i) => firstIndex > 1 || (written[i]?.appliedIndex ?? 0) < 10);
+    (await read()).every(
+      ({ hosts, firstIndex }, i) => hosts === 0 || firstIndex > (written[i]?.appliedIndex ?? 0),
+    );
   await until('a trimmed log', isTrimmed, { timeoutMs: 900_000, intervalMs: 1_000 });
 }
 
