@@ -71,6 +71,8 @@ export class BackgroundLoad {
     for (let i = 0; !this.#isStopped; i++) {
       const record = level.beginQuery();
       record(await this.#query(this.#checks[i % this.#checks.length] as Check));
+      // The run ends at once, because later restarts would rotate away the logs of the pause.
+      level.checkPauses();
       await delay(QUERY_PAUSE_MS);
     }
   }

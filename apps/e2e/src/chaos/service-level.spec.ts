@@ -50,6 +50,14 @@ test.each([
   expect(() => level.check()).toThrow(`${operation} paused for over 20.0 s`);
 });
 
+test('a long pause fails as soon as it has ended', () => {
+  const { level, run } = open();
+  run(21, 'failed');
+  level.checkPauses();
+  run(1, 'correct');
+  expect(() => level.checkPauses()).toThrow('queries paused for over 20.0 s');
+});
+
 test('a restart counts neither as a pause nor as failed queries', () => {
   const { level, run, restart } = open();
   run(10, 'correct');

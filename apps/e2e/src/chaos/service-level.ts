@@ -59,14 +59,19 @@ export class ServiceLevel {
     this.endRestart();
     this.#endPause('writes');
     this.#endPause('queries');
-    const { writes, queries, restart } = this.#longestMs;
     const { correct, partial, failed } = this.#queries;
     const share = correct / (correct + partial + failed);
-    const figures = this.describe();
     assert(
       share >= CORRECT_SHARE_MIN,
-      `under ${100 * CORRECT_SHARE_MIN}% of the queries were correct: ${figures}`,
+      `under ${100 * CORRECT_SHARE_MIN}% of the queries were correct: ${this.describe()}`,
     );
+    this.checkPauses();
+  }
+
+  /** @throws if a pause or a restart that has ended was too long. */
+  checkPauses(): void {
+    const { writes, queries, restart } = this.#longestMs;
+    const figures = this.describe();
     assert(writes <= PAUSE_MS_MAX, `writes paused for over ${formatSeconds(PAUSE_MS_MAX)}: ${figures}`);
     assert(queries <= PAUSE_MS_MAX, `queries paused for over ${formatSeconds(PAUSE_MS_MAX)}: ${figures}`);
     assert(restart <= RESTART_MS_MAX, `a restart took over ${formatSeconds(RESTART_MS_MAX)}: ${figures}`);
