@@ -11,6 +11,7 @@ import { AllSamplesNeeded, ClaimLost, SamplesNeeded } from '../sources/claim-los
 import type { Barrier, FeedBatch } from '../sources/head/feed-protocol.ts';
 import { HeadSource } from '../sources/head/head-source.ts';
 import { Head } from '../sources/head/head.ts';
+import { RuleGate } from '../sources/head/rule-gate.ts';
 import { PeerBlockSource } from '../sources/peers/peer-block-source.ts';
 import { QueryContext } from '../sources/query-context.ts';
 import { QueryProfile } from '../sources/query-profile.ts';
@@ -43,6 +44,7 @@ interface PendingBatch {
 export class QueryServer {
   /** Undefined if the head is off. */
   readonly head: Head | undefined;
+  readonly #ruleGate: RuleGate | undefined;
   readonly #blocks: BlockSource | undefined;
   /**
    * Each lane has its own slots. Rules never wait for other queries. A query keeps its slot while it waits
@@ -79,6 +81,7 @@ export class QueryServer {
         send: (command) => port.postMessage({ type: 'feed-command', command }),
         loadContext: () => this.#loadContext(pacer),
       });
+    this.#ruleGate = this.head && new RuleGate(this.head, clock);
     port.on('message', (message) => this.#receive(message));
   }
 
@@ -153,9 +156,16 @@ export class QueryServer {
       const { partitionCount, limits } = this.settings;
       const resultCache = this.#resultCache;
       const profile = QueryProfile.of(request, this.clock);
+      const gate = isRule ? this.#ruleGate : undefined;
+      const awaitLoad = gate && ((): Promise<void> => gate.pass(signal));
       const head =
         this.head &&
-        new HeadSource(this.head, (partitions) => this.#barrier(query, partitions, signal), barrier);
+        new HeadSource(
+          this.head,
+          (partitions) => this.#barrier(query, partitions, signal),
+          barrier,
+          awaitLoad,
+        );
       const context = new QueryContext({
         partitionCount,
         limits,

@@ -33,8 +33,15 @@ export class HeadLoader {
   /** The origins whose last read had corrupt data or passed a limit. Each is read alone from then on. */
   readonly #suspects = new WeakSet<HostOrigin>();
   #running: Promise<void> | undefined;
+  /** The queue of the batch that is being loaded. */
+  #current: Queue | undefined;
 
   constructor(private readonly options: HeadLoaderOptions) {}
+
+  /** True until the loads of {@link preloadNewestFirst} have read the last minutes, or have failed to. */
+  get isLoadingNewest(): boolean {
+    return this.#newest.size > 0 || this.#current === this.#newest;
+  }
 
   /** Resolves when no load is left. */
   async idle(): Promise<void> {
@@ -80,6 +87,7 @@ export class HeadLoader {
   async #run(): Promise<void> {
     while (this.#newest.size + this.#requests.size > 0) {
       const queue = this.#newest.size > 0 ? this.#newest : this.#requests;
+      this.#current = queue;
       const [head, requests] = queue.entries().next().value as [HostedHead, Map<HostOrigin, number>];
       const batch = this.#takeBatch(requests);
       // The head moves to the end of the map, so that partitions take turns.
@@ -89,6 +97,7 @@ export class HeadLoader {
       for (const origin of batch.keys()) if (origin.isRemoved) batch.delete(origin);
       await (queue === this.#newest ? this.#loadNewest(head, batch) : this.#loadRequested(head, batch));
     }
+    this.#current = undefined;
     this.#running = undefined;
   }
 

@@ -33,11 +33,15 @@ export class HeadSource implements Source, HeadView {
   readonly #passed = new Map<number, Passed>();
   readonly #passedAll: Passed | undefined;
 
-  /** @param immediate the barrier of all partitions, if it came with the query. */
+  /**
+   * @param immediate the barrier of all partitions, if it came with the query.
+   * @param awaitLoad runs after each barrier, because a barrier may start a new head.
+   */
   constructor(
     readonly head: Head,
     private readonly requestBarrier: (partitions: readonly number[]) => Promise<Barrier>,
     immediate?: Barrier,
+    private readonly awaitLoad?: () => Promise<void>,
   ) {
     this.#passedAll = immediate && { serialMax: head.serial, gaps: NO_GAPS };
     this.nowMs = immediate?.nowMs ?? 0;
@@ -73,15 +77,8 @@ export class HeadSource implements Source, HeadView {
   }
 
   async pass(partitions: readonly number[]): Promise<void> {
-    if (this.#passedAll !== undefined) return;
-    const remaining = partitions.filter((partition) => !this.#passed.has(partition));
-    if (remaining.length === 0) return;
-    const { nowMs, remote, behind } = await this.requestBarrier(remaining);
-    this.nowMs = nowMs;
-    const serialMax = this.head.serial;
-    for (const partition of remaining) this.#passed.set(partition, { serialMax, gaps: NO_GAPS });
-    for (const partition of remote) this.#passed.set(partition, { serialMax: 0, gaps: NO_GAPS });
-    for (const { partition, gaps } of behind) this.#passed.set(partition, { serialMax, gaps });
+    if (this.#passedAll === undefined) await this.#passBarrier(partitions);
+    if (this.awaitLoad !== undefined) await this.awaitLoad();
   }
 
   headOf(partition: number): HostedHead | undefined {
@@ -92,5 +89,16 @@ export class HeadSource implements Source, HeadView {
 
   gapsOf(partition: number): readonly Missing[] {
     return this.#passed.get(partition)?.gaps ?? NO_GAPS;
+  }
+
+  async #passBarrier(partitions: readonly number[]): Promise<void> {
+    const remaining = partitions.filter((partition) => !this.#passed.has(partition));
+    if (remaining.length === 0) return;
+    const { nowMs, remote, behind } = await this.requestBarrier(remaining);
+    this.nowMs = nowMs;
+    const serialMax = this.head.serial;
+    for (const partition of remaining) this.#passed.set(partition, { serialMax, gaps: NO_GAPS });
+    for (const partition of remote) this.#passed.set(partition, { serialMax: 0, gaps: NO_GAPS });
+    for (const { partition, gaps } of behind) this.#passed.set(partition, { serialMax, gaps });
   }
 }

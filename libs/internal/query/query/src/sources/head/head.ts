@@ -97,6 +97,11 @@ export class Head {
     return this.#reader.serial;
   }
 
+  /** True while a new head lacks its hosts or their last minutes. */
+  get isLoadingNewest(): boolean {
+    return this.loader.isLoadingNewest || this.#heads.some(({ isReady }) => !isReady);
+  }
+
   /** Undefined while queries must scan the partition. */
   of(partition: number): HostedHead | undefined {
     const head = this.#reader.heads.get(partition);
