@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { EmbeddedConsul, type KvListing, type KvListOptions, type KvStore } from '@ringwatch/consul-client';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
-import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { SourceOfTruth, ConfigReader, ConfigWriter, MemoryCopy, type ConfigReaderOptions } from './index.ts';
 
 const ROUNDS_MAX = 400;
@@ -59,6 +59,11 @@ async function eventually(holds: () => boolean): Promise<number> {
   }
   throw new Error('did not come to hold');
 }
+
+const untilAborted = (signal?: AbortSignal) =>
+  new Promise<never>((_, reject) => {
+    signal?.addEventListener('abort', () => reject(down));
+  });
 
 const settingsOf = (reader: ConfigReader) => reader.get('brokers', 'settings');
 
@@ -215,6 +220,43 @@ test('a wiped store is held: the last good copy stays and the hold is visible', 
   await kv.kv.deleteTree('ringwatch/');
   await eventually(() => reader.sources[0]?.held.includes('feature-flags') === true);
   expect(reader.list('feature-flags')).toHaveLength(4);
+});
+
+describe('a document that only the copy has', () => {
+  const lostKeys = (reader: ConfigReader) => reader.lostDocuments.map(({ key }) => key);
+  const wipe = () => kv.kv.delete('ringwatch/config/feature-flags/a');
+
+  test('is not lost while the watch on Consul is silent', async () => {
+    const watched = new PluggedStore(kv.kv);
+    const reader = await startReader({ kv: watched, alwaysDual: true });
+    await clock.advance(1_000);
+    const list = vi.spyOn(watched, 'list').mockImplementation((_, options) => untilAborted(options?.signal));
+    await writer.put('brokers', 'settings', { intervalMs: 500 });
+    await eventually(() => list.mock.calls.length > 0);
+    await writer.put('feature-flags', 'a', { enabled: true });
+    await eventually(() => reader.get('feature-flags', 'a').source === 'redis');
+    expect(lostKeys(reader)).toEqual([]);
+    await clock.advance(8_000);
+    expect(lostKeys(reader)).toEqual([]);
+  });
+
+  test('is lost once a later listing lacks it', async () => {
+    const reader = await startReader({ alwaysDual: true });
+    await clock.advance(1_000);
+    await writer.put('feature-flags', 'a', { enabled: true });
+    await clock.advance(1_000);
+    await wipe();
+    await eventually(() => lostKeys(reader).length > 0);
+    expect(lostKeys(reader)).toEqual(['a']);
+  });
+
+  test('is lost at the start', async () => {
+    await writer.put('feature-flags', 'a', { enabled: true });
+    await wipe();
+    await clock.advance(6_000);
+    const reader = await startReader({ alwaysDual: true });
+    expect(await eventually(() => lostKeys(reader).length > 0)).toBeLessThan(1_000);
+  });
 });
 
 describe('an empty copy', () => {

@@ -21,6 +21,7 @@ import { ConsulFollower } from './read/consul-follower.ts';
 import { CopyFollower } from './read/copy-follower.ts';
 import { whyUnreadable } from './read/copy-view.ts';
 import type { FamilyView, ViewListener } from './read/family-view.ts';
+import { LossFinder } from './read/loss-finder.ts';
 import { SnapshotKeeper } from './read/snapshot-keeper.ts';
 import { SourceState } from './read/source-state.ts';
 import { readSnapshot, type Snapshot } from './snapshot-file.ts';
@@ -29,8 +30,6 @@ import { NO_VERSION, type ConfigVersion } from './version.ts';
 import { Wakeup } from './wakeup.ts';
 
 const START_WAIT_MS = 5_000;
-/** A new document may arrive from the Redis copy before the source of truth lists it. */
-const LISTING_LAG_MS = 5_000;
 const IDLE_MS = 60_000;
 
 export interface ConfigReaderOptions {
@@ -77,8 +76,7 @@ export class ConfigReader {
   readonly #logger: Logger;
   readonly #table = new DocumentTable();
   readonly #states = new Map<Source, SourceState>();
-  /** The latest listing of each family in the source of truth. */
-  readonly #listings = new Map<Family, Pick<FamilyView, 'documents' | 'unreadable'>>();
+  readonly #losses = new LossFinder();
   readonly #listeners = new Set<(document: ConfigDocument) => void>();
   readonly #end = new AbortController();
   readonly #standbyWakeup: Wakeup;
@@ -184,12 +182,7 @@ export class ConfigReader {
   get lostDocuments(): readonly ConfigDocument[] {
     if (this.#states.get('authority')?.status.fault !== undefined) return [];
     const nowMs = this.#clock.nowMs();
-    return this.#table.documents.filter(({ family, key, text, atMs }) => {
-      const listing = this.#listings.get(family);
-      if (listing === undefined || text === undefined || Math.abs(nowMs - atMs) < LISTING_LAG_MS)
-        return false;
-      return !listing.documents.has(key) && !listing.unreadable.has(key);
-    });
+    return this.#table.documents.filter((document) => this.#losses.isLost(document, nowMs));
   }
 
   /** Writes the snapshot and stops following the sources. */
@@ -227,24 +220,36 @@ export class ConfigReader {
   }
 
   #viewListener(source: Source, state: SourceState): ViewListener {
-    return ({ family, documents, unreadable }, changes) => {
+    return (view, changes) => {
+      const { family, documents, unreadable } = view;
+      const nowMs = this.#clock.nowMs();
       state.recordUnreadable(family, unreadable);
-      if (source === 'authority') this.#listings.set(family, { documents, unreadable });
-      if (source === 'redis' && this.#isCopyUnused()) return;
-      if (changes !== undefined && !state.held.has(family))
-        return this.#notify(this.#table.update(family, changes, source));
-      const [listing, nowMs] = [[...documents.values()], this.#clock.nowMs()];
-      const { changed, held } = this.#table.merge(family, listing, source, [...unreadable.keys()], nowMs);
-      if (held && !state.held.has(family)) {
-        const message = 'ignoring a listing that lacks too many documents; keeping the last good copy';
-        this.#logger.warn({ family, source }, message);
-      }
-      if (held) state.held.add(family);
-      else state.held.delete(family);
-      if (source === 'redis' && this.mode === 'redis-first')
-        this.#table.dropExpired(family, documents, nowMs);
+      if (source === 'authority') this.#losses.recordListing(family, { documents, unreadable }, nowMs);
+      const changed = this.#merge(source, state, view, changes);
+      if (source === 'redis') this.#losses.recordCopy(family, changed, nowMs);
       this.#notify(changed);
     };
+  }
+
+  /** @returns the documents whose content changed. */
+  #merge(
+    source: Source,
+    state: SourceState,
+    { family, documents, unreadable }: FamilyView,
+    changes: readonly ConfigDocument[] | undefined,
+  ): readonly ConfigDocument[] {
+    if (source === 'redis' && this.#isCopyUnused()) return [];
+    if (changes !== undefined && !state.held.has(family)) return this.#table.update(family, changes, source);
+    const [listing, nowMs] = [[...documents.values()], this.#clock.nowMs()];
+    const { changed, held } = this.#table.merge(family, listing, source, [...unreadable.keys()], nowMs);
+    if (held && !state.held.has(family)) {
+      const message = 'ignoring a listing that lacks too many documents; keeping the last good copy';
+      this.#logger.warn({ family, source }, message);
+    }
+    if (held) state.held.add(family);
+    else state.held.delete(family);
+    if (source === 'redis' && this.mode === 'redis-first') this.#table.dropExpired(family, documents, nowMs);
+    return changed;
   }
 
   /**
