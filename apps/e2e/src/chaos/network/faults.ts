@@ -172,9 +172,9 @@ export async function weakenNetwork(measurement: Measurement): Promise<void> {
 
 async function delayLinks({ site, repairs, figures }: Measurement): Promise<void> {
   const machines: readonly Machine[] = [...SERVERS, ...AGENTS, 'client'];
-  // A round trip crosses two links twice.
+  // A round trip crosses two links twice, and wirefilter may release a packet a fraction of 1 ms early.
   const delays = machines.map(async (machine) =>
-    repairs.push(await delayLink(site.lan, machine, ROUND_TRIP_MS / 4)),
+    repairs.push(await delayLink(site.lan, machine, ROUND_TRIP_MS / 4 + 1)),
   );
   await Promise.all(delays);
   const roundTripMs = await measureRoundTripMs(site.lan, `${site.observer.urlOf(TARGET)}/livez`, CA_FILE);

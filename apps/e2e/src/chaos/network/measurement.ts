@@ -82,6 +82,7 @@ export class Measurement {
     this.figures.push(`false HostOffline ${falsePages.length}`);
     if (falsePages.length > 0) this.violations.push(`the healthy host ${falsePages[0]?.['instance']} paged`);
     const names = new Set(alerts.map(({ alertname }) => alertname));
+    if (names.has('RingwatchConfigurationLost')) this.violations.push('a loss of documents paged falsely');
     if (names.size > 0) this.figures.push(`notified ${[...names].join(' ')}`);
   }
 }
