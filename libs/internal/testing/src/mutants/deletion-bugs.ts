@@ -22,7 +22,7 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
   }),
   bug('log', 'queries do not mask the retained log', 'They return deleted series until a trim.', {
     file: 'libs/internal/storage/replica/src/read/log-tail.ts',
-    find: 'if (masks.concerns(retained))',
+    find: 'if (masks.concerns(retained) || row.steps.length > 0)',
     replace: 'if (false)',
   }),
   bug('replay', 'the flusher does not mask its writes', 'A replay after a failover revives reports.', {

@@ -50,8 +50,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   }),
   bug('P4', 'late reports are read only from the store', 'Queries miss them until they are flushed.', {
     file: LOG_TAIL,
-    find: 'want(late.locationsOf(hostId, start, end, limit, state.appliedIndex), RowRank.logLate);',
-    replace: '',
+    find: 'if (lateLocations.length > 0)',
+    replace: 'if (false)',
   }),
   bug(
     'P5',

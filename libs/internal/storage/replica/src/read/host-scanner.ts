@@ -31,6 +31,7 @@ interface Segment {
 interface TailReader<Host, T> {
   readonly hosts: readonly T[];
   readonly isFull: boolean;
+  readonly gaps?: MissingParts;
   add(host: Host): void;
   read(): Promise<void>;
 }
@@ -130,6 +131,7 @@ export class HostScanner<Host, T extends Tail, S extends Segment, Part> {
         const range = { from: start, ...(Number.isFinite(end) && { to: end }) };
         this.#gaps.add([{ what: 'recent', ...range, why: error.detail, cause: causeOfFailure(error) }]);
       }
+      this.#gaps.add(tail.gaps?.all ?? []);
       return tail.hosts;
     }
   }

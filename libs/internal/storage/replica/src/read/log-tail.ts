@@ -4,10 +4,13 @@
  */
 import { Block, encodeBlock, justAfter, type Schema } from '@ringwatch/metrics';
 import type { HostRecord, ReportLocation } from '@ringwatch/partition';
+import type { Mask } from '@ringwatch/partition/internal/tombstones';
 import { ReportMasks } from '../deletion/mask-log.ts';
+import { gapOfLateReport, pendingSteps } from '../deletion/pending-steps.ts';
 import { blockIn, type RetainedEntry } from '../log/retained-log.ts';
 import { mayInterleave } from './earlier-history.ts';
 import { isReadable } from './history-check.ts';
+import { MissingParts } from './missing.ts';
 import { RowRank } from './row-runs.ts';
 import type { Scan } from './scan.ts';
 import type { History } from '../target.ts';
@@ -41,6 +44,8 @@ interface WantedRow {
   readonly rank: RowRank;
   /** The offset of the record in its block. */
   readonly at: number;
+  /** The pending deletions that may change the store's copy of a late report. */
+  readonly steps: readonly Mask[];
 }
 
 /** The cells of the log that are held at once: 8 MB. */
@@ -50,6 +55,7 @@ const ROWS_PER_STEP = 256;
 
 export class LogTail<Host extends TailHost, Rows extends TailRows> {
   readonly hosts: HostTail<Host, Rows>[] = [];
+  readonly gaps = new MissingParts();
   /** The number of cells that {@link read} will copy, estimated by each host's latest schema. */
   #cells = 0;
   readonly #byIndex = new Map<number, WantedRow[]>();
@@ -78,19 +84,21 @@ export class LogTail<Host extends TailHost, Rows extends TailRows> {
     let inStoreUntil = state.retainedAfter(hostId);
     const { firstSeenMs = 0 } = state.hosts.get(hostId) ?? {};
     if (mayInterleave(inStoreUntil * 1_000, firstSeenMs)) inStoreUntil = firstSeenMs / 1_000;
-    const want = (locations: readonly ReportLocation[], rank: RowRank): void => {
+    const want = (locations: readonly ReportLocation[], rank: RowRank, steps: readonly Mask[]): void => {
       for (const { timestamp, index, at } of locations) {
         if (index <= flushed) inStoreUntil = Math.max(inStoreUntil, timestamp);
         else {
           const wanted = this.#byIndex.get(index);
-          if (wanted === undefined) this.#byIndex.set(index, [{ rows, rank, at }]);
-          else wanted.push({ rows, rank, at });
+          if (wanted === undefined) this.#byIndex.set(index, [{ rows, rank, at, steps }]);
+          else wanted.push({ rows, rank, at, steps });
           this.#cells += rows.width;
         }
       }
     };
-    want(state.locationsOf(hostId, start, end, limit), RowRank.log);
-    want(late.locationsOf(hostId, start, end, limit, state.appliedIndex), RowRank.logLate);
+    want(state.locationsOf(hostId, start, end, limit), RowRank.log, []);
+    const lateLocations = late.locationsOf(hostId, start, end, limit, state.appliedIndex);
+    if (lateLocations.length > 0)
+      want(lateLocations, RowRank.logLate, pendingSteps(state.seriesDeletions, hostId, histories));
     let storeEnd = inStoreUntil >= end ? end : justAfter(inStoreUntil);
     // Restored blocks may have reports between and after those of the log.
     for (const history of histories)
@@ -123,27 +131,25 @@ export class LogTail<Host extends TailHost, Rows extends TailRows> {
       const block = blockIn(retained.entry);
       if (block === undefined) continue;
       for (const row of this.#byIndex.get(index) as WantedRow[]) {
-        if (masks.concerns(retained)) addMasked(row, block, retained, masks);
+        if (masks.concerns(retained) || row.steps.length > 0) this.#addMasked(row, block, retained, masks);
         else row.rows.addRecord(block, row.at, retained.schemas, row.rank);
         copied++;
         if (copied % ROWS_PER_STEP === 0) await this.scan.pause();
       }
     }
   }
-}
 
-function addMasked(
-  { rows, rank, at }: WantedRow,
-  block: Block,
-  entry: RetainedEntry,
-  masks: ReportMasks,
-): void {
-  const report = block.reportAt(at, entry.schemas);
-  const masked = masks.apply(entry, report);
-  if (masked === report) return rows.addRecord(block, at, entry.schemas, rank);
-  if (masked === undefined) return;
-  const own = new Block(encodeBlock([masked], () => true));
-  rows.addRecord(own, own.start, [masked.schema], rank);
+  #addMasked(row: WantedRow, block: Block, entry: RetainedEntry, masks: ReportMasks): void {
+    const { rows, rank, at, steps } = row;
+    const report = block.reportAt(at, entry.schemas);
+    const masked = masks.apply(entry, report);
+    if (masked === undefined) return;
+    const gap = gapOfLateReport(steps, masked);
+    if (gap !== undefined) this.gaps.add([gap]);
+    if (masked === report) return rows.addRecord(block, at, entry.schemas, rank);
+    const own = new Block(encodeBlock([masked], () => true));
+    rows.addRecord(own, own.start, [masked.schema], rank);
+  }
 }
 
 /**
