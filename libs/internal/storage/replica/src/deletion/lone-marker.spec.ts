@@ -18,8 +18,8 @@ async function open() {
     expect(await sent).toMatchObject({ accepted: 1, refusals: [] });
   };
   const series = [{ hostIds: ['h'], origin: 'imported' }] as const;
-  const deleteFrom = (startMs: number) =>
-    replica.writer.deleteSeries({ id: 'a', by: '', description: '', startMs, endMs: clock.nowMs(), series });
+  const deleteFrom = (startMs: number, endMs = clock.nowMs()) =>
+    replica.writer.deleteSeries({ id: String(endMs), by: '', description: '', startMs, endMs, series });
   await send('sample', 60_000);
   await send('sample');
   return { replica, clock, send, deleteFrom };
@@ -55,4 +55,17 @@ test.each([0, 200_000])('a marker ends a series that returned %i ms before', asy
   const markerMs = clock.nowMs();
   await send('marker');
   expect(replica.state.hosts.get('h')?.samples?.lastMs).toBe(markerMs);
+});
+
+test('a marker ends a series that returned, although its old range was deleted again', async () => {
+  const { replica, clock, send, deleteFrom } = await open();
+  await deleteFrom(0);
+  await clock.advance(10_000);
+  const returnedMs = clock.nowMs();
+  await send('sample');
+  await clock.advance(200_000);
+  await deleteFrom(0, returnedMs - 1);
+  expect(replica.state.series.size).toBe(0);
+  await send('marker');
+  expect(replica.state.series.size).toBe(1);
 });
