@@ -28,7 +28,11 @@ async function open(selectors, metrics) {
     return bench.close();
   });
   const write = target.write.bind(target);
-  target.write = (reports) => write(reports).finally(() => writes.promise);
+  target.write = async (reports) => {
+    const outcomes = await write(reports);
+    await writes.promise;
+    return outcomes;
+  };
   target.deleteSeries = () => steps.promise;
   // The second deletion waits for the step of the first, until the late report starts its step.
   for (const [id, some] of [
@@ -62,7 +66,7 @@ async function open(selectors, metrics) {
   return { timestamp, read, acknowledge };
 }
 
-test('a late report that a pending step may have masked is a gap until the step is acknowledged', async () => {
+test('a late report that a pending step may have masked is a gap until the step is known', async () => {
   const { timestamp, read, acknowledge } = await open(METRIC_A, { a: 2, b: 3 });
   expect((await read()).missing).toMatchObject([{ cause: 'behind', from: timestamp }]);
   await acknowledge();
