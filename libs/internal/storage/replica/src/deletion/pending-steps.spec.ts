@@ -1,6 +1,7 @@
 import { toPlain } from '@ringwatch/metrics';
 import { reportOf } from '@ringwatch/metrics/internal';
 import { ReportStatus } from '@ringwatch/partition';
+import type { KeySelectors } from '@ringwatch/partition/internal/tombstones';
 import { expect, onTestFinished, test } from 'vitest';
 import { PartitionBench } from '../fake-partition.ts';
 import { FakeTarget } from '../fake-target.ts';
@@ -8,13 +9,13 @@ import { FakeTarget } from '../fake-target.ts';
 const METRIC_A = [[{ name: '__name__', type: '=', value: 'a' }]] as const;
 
 function newGate() {
-  let resolve;
-  const promise = new Promise((done) => (resolve = done));
+  let resolve = () => {};
+  const promise = new Promise<void>((done) => (resolve = done));
   return { promise, resolve };
 }
 
 /** The store has received a late report after the step of a deletion, and has not acknowledged either. */
-async function open(selectors, metrics) {
+async function open(selectors: KeySelectors | undefined, metrics: Record<string, number>) {
   const target = new FakeTarget();
   const bench = new PartitionBench({ target });
   const { replica, clock } = bench;
@@ -38,8 +39,8 @@ async function open(selectors, metrics) {
   for (const [id, some] of [
     ['first', METRIC_A],
     ['second', selectors],
-  ]) {
-    const series = [{ hostIds: ['h'], origin: 'reported', selectors: some }];
+  ] as const) {
+    const series = [{ hostIds: ['h'], origin: 'reported', ...(some && { selectors: some }) }] as const;
     await replica.writer.deleteSeries({
       id,
       by: '',
