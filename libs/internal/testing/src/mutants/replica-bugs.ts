@@ -170,8 +170,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'A store failover may still lose the write.',
     {
       file: PROGRESS,
-      find: 'export const TRAIL_MS = 60_000;',
-      replace: 'export const TRAIL_MS = 0;',
+      find: 'this.#pending[0].atMs <= nowMs - trailMs',
+      replace: 'this.#pending[0].atMs <= nowMs',
     },
   ),
   bug('follower', 'a former leader keeps its stale view of Redis', 'Its responses report a gap for ever.', {
