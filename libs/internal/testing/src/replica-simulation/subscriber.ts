@@ -34,7 +34,7 @@ export class Subscriber {
           kept?.index === event.index && kept.forms.some((form) => sameReport(form, report));
         let wanted = this.truth.stream[this.#next++];
         // A replica may or may not have applied the deletion of a report.
-        while (wanted?.deletedAt !== undefined && !isIt(wanted)) wanted = this.truth.stream[this.#next++];
+        while (isDeleted(wanted) && !isIt(wanted)) wanted = this.truth.stream[this.#next++];
         if (isIt(wanted)) continue;
         this.fail(`a subscriber got entry ${event.index}, expected ${wanted?.index}`);
         return;
@@ -48,4 +48,8 @@ export class Subscriber {
     const next = this.truth.stream.findIndex((kept) => kept.index > index);
     this.#next = next < 0 ? this.truth.stream.length : next;
   }
+}
+
+function isDeleted(kept: KeptReport | undefined): boolean {
+  return kept?.deletedAt !== undefined || kept?.isReplaced === true;
 }

@@ -15,6 +15,8 @@ export interface KeptReport {
   readonly forms: Report[];
   /** The entry that deleted the whole report by a series deletion. */
   deletedAt?: number;
+  /** True if its host was deleted, and a later refill of that host has replaced its range. */
+  isReplaced?: boolean;
   /** The entry that last logged the report, and the storage tiers that must have it since then. */
   held: { readonly index: number; readonly tiers: readonly string[] };
 }
@@ -91,9 +93,14 @@ export class Truth {
     return undefined;
   }
 
+  #precedesHostDeletion({ index, report }: KeptReport): boolean {
+    return index < (this.#forgottenAt.get(report.hostId) ?? 0);
+  }
+
   #deleteSeries(index: number, deletion: DeleteSeries): void {
     this.counts.seriesDeletions++;
     for (const kept of this.stream) {
+      if (this.#precedesHostDeletion(kept)) addPossibleForms(kept, deletion);
       const remainder = kept.deletedAt === undefined ? remainderOf(deletion, kept.report) : kept.report;
       if (remainder === kept.report) continue;
       if (remainder !== undefined) {
@@ -117,9 +124,14 @@ export class Truth {
       this.hosts.get(hostId)?.delete(timestamp);
     }
     const timestamps = new Set(reports.map(({ timestamp }) => timestamp));
-    for (const kept of this.stream)
-      if (kept.report.hostId === reports[0]?.hostId && timestamps.has(kept.report.timestamp))
-        kept.deletedAt ??= index;
+    const first = Math.min(...timestamps);
+    const last = Math.max(...timestamps);
+    for (const kept of this.stream) {
+      const { hostId, timestamp } = kept.report;
+      if (hostId !== reports[0]?.hostId || timestamp < first || timestamp > last) continue;
+      if (timestamps.has(timestamp)) kept.deletedAt ??= index;
+      else if (this.#precedesHostDeletion(kept)) kept.isReplaced = true;
+    }
     this.counts.refilledReports += reports.length;
     return undefined;
   }
@@ -239,4 +251,14 @@ export class Truth {
       return `${hostId} has ${answer.length} reports instead of ${wanted.length}`;
     return undefined;
   }
+}
+
+/**
+ * A series deletion omits a host that does not exist, so it may or may not mask the reports that a lagging
+ * subscriber receives before the deletion of their host.
+ */
+function addPossibleForms({ forms }: KeptReport, deletion: DeleteSeries): void {
+  const remainders = forms.flatMap((form) => remainderOf(deletion, form) ?? []);
+  for (const remainder of remainders)
+    if (!forms.some((form) => sameReport(form, remainder))) forms.push(remainder);
 }
