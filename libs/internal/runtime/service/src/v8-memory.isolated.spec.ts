@@ -1,4 +1,5 @@
 import { createHook } from 'node:async_hooks';
+import { spawnSync } from 'node:child_process';
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { preferSpeed, releaseMemory, releaseStartMemory } from './v8-memory.ts';
@@ -25,4 +26,11 @@ test('a tick object of a server survives a full collection', async () => {
   await setImmediate();
   releaseMemory();
   expect(ticks.map((tick) => tick.deref() !== undefined)).toEqual([true, false]);
+});
+
+test('V8 knows every flag', () => {
+  const program = `const tuning = await import('${new URL('v8-memory.ts', import.meta.url).href}');
+    for (const tune of Object.values(tuning)) tune();`;
+  const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program]);
+  expect({ status, stderr: stderr.toString() }).toEqual({ status: 0, stderr: '' });
 });
