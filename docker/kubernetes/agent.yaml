@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   selector:
     matchLabels:
@@ -43,7 +43,7 @@ spec:
         - ringwatch.svc.cluster.local
       containers:
         - name: agent
-          image: "ringwatch-agent:0.5.0"
+          image: "ringwatch-agent:0.6.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:

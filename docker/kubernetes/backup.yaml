@@ -7,7 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   schedule: "15 2 * * *"
   timeZone: Etc/UTC
@@ -39,7 +39,7 @@ spec:
           restartPolicy: Never
           containers:
             - name: backup
-              image: "ringwatch-broker:0.5.0"
+              image: "ringwatch-broker:0.6.0"
               imagePullPolicy: IfNotPresent
               resources:
                 limits:
@@ -89,7 +89,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
   annotations:
     helm.sh/resource-policy: keep
 spec:

@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   selector:
     app.kubernetes.io/name: ringwatch
@@ -25,7 +25,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   serviceName: ringwatch-broker
   replicas: 3
@@ -79,7 +79,7 @@ spec:
       shareProcessNamespace: true
       containers:
         - name: broker
-          image: "ringwatch-broker:0.5.0"
+          image: "ringwatch-broker:0.6.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -188,7 +188,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   # Each partition needs two of its three voters.
   maxUnavailable: 1
@@ -205,7 +205,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   clusterIP: None
   # Brokers must resolve each other before they can become ready.

@@ -7,7 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   serviceName: ringwatch-config-sync
   # The embedded configuration store is not replicated.
@@ -38,7 +38,7 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: config-sync
-          image: "ringwatch-config-sync:0.5.0"
+          image: "ringwatch-config-sync:0.6.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -107,7 +107,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -7,7 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   # Each gateway has its own Deployment. Replicas would share one certificate, and so mix their own metrics.
   replicas: 1
@@ -53,7 +53,7 @@ spec:
         whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: gateway
-          image: "ringwatch-visualization-gateway:0.5.0"
+          image: "ringwatch-visualization-gateway:0.6.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -136,7 +136,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   # Each gateway has its own Deployment. Replicas would share one certificate, and so mix their own metrics.
   replicas: 1
@@ -182,7 +182,7 @@ spec:
         whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: gateway
-          image: "ringwatch-visualization-gateway:0.5.0"
+          image: "ringwatch-visualization-gateway:0.6.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -265,7 +265,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   # Only a gateway reports a lost quorum.
   maxUnavailable: 1
@@ -282,7 +282,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   selector:
     app.kubernetes.io/name: ringwatch

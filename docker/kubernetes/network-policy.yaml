@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: ringwatch }
@@ -22,7 +22,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchLabels:
@@ -46,7 +46,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchLabels:
@@ -67,7 +67,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchLabels:

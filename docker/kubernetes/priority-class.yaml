@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 description: Keeps monitoring running when a node is short of resources
 value: 1000000
 preemptionPolicy: Never

@@ -7,7 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   # Two scrapers would store every sample twice.
   replicas: 1
@@ -41,7 +41,7 @@ spec:
       automountServiceAccountToken: true
       containers:
         - name: scraper
-          image: "ringwatch-agent:0.5.0"
+          image: "ringwatch-agent:0.6.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -96,7 +96,7 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 data:
   prometheus.yml: |
     global:

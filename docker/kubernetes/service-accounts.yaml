@@ -7,4 +7,4 @@ metadata:
   labels:
     app.kubernetes.io/instance: ringwatch
     app.kubernetes.io/name: ringwatch
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
