@@ -3,8 +3,6 @@
  * screenshots of the views are saved there.
  */
 // @module-tag chromium
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
@@ -13,10 +11,10 @@ import { openBrowser } from '../browser.ts';
 import { ready } from '../chaos/clusters.ts';
 import { configure } from '../chaos/configuration.ts';
 import { IncidentSystem } from './incident-system.ts';
+import { AXE } from '../page/axe.ts';
 
 const WAIT = { timeout: 180_000, interval: 250 };
 const TEST = { timeout: 600_000 };
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const SCREENSHOTS = process.env['RINGWATCH_SCREENSHOTS'];
 const QUICK = { group_wait: '5s', group_interval: '5s' };
 /** These built-in alerts are true on a loaded machine. */

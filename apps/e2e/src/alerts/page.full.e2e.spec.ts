@@ -4,9 +4,8 @@
  */
 // @module-tag chromium
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,12 +16,12 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { openBrowser } from '../browser.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { appMain } from '../system.ts';
+import { AXE } from '../page/axe.ts';
 
 const HOST = 'db-1';
 const WAIT = { timeout: 45_000, interval: 250 };
 /** Two minutes, and a margin for a loaded machine. */
 const FIRING = { timeout: 180_000, interval: 250 };
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const SCREENSHOTS = process.env['RINGWATCH_SCREENSHOTS'];
 const RULES = /\/api\/v1\/alerts/;
 /** The step of a chart with the default range. */

@@ -1,14 +1,12 @@
 /** The page's cluster view while brokers fail. */
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import type { Cluster } from '@ringwatch/contracts';
 import type { BrowserContext, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Launched } from '../launcher.ts';
 import { findBroker, openContext, sharedSystem } from './default-system.ts';
+import { AXE } from '../page/axe.ts';
 
 const WAIT = { timeout: 20_000 };
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 let system: Launched;
 let browser: BrowserContext;

@@ -1,16 +1,14 @@
 /** The fleet view at a past time, compared with the live view. */
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Launched } from '../launcher.ts';
 import { firstCellOf } from '../page/map-cell.ts';
 import { openContext, sharedSystem } from './default-system.ts';
+import { AXE } from '../page/axe.ts';
 
 const WAIT = { timeout: 20_000 };
 const HOSTS = 20;
 const INTERVAL_SECONDS = 10;
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 /** Two hours ago, at a full minute. */
 const THEN = Math.floor(Date.now() / 60_000) * 60 - 7_200;
 

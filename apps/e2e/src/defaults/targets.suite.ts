@@ -1,8 +1,7 @@
 /** A move from Prometheus: targets in the API, the CLI and the page, the history, and HA pairs. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@ringwatch/contracts';
@@ -16,8 +15,8 @@ import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { ringwatch } from '../query/guarded-system.ts';
 import { appMain } from '../system.ts';
 import { openContext, sharedSystem } from './default-system.ts';
+import { AXE } from '../page/axe.ts';
 
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const WAIT = { timeout: 60_000, interval: 500 };
 const MARKUP = '<b>web</b>';
 let system: Launched;
@@ -139,7 +138,9 @@ test('all brokers accept the same replica of an HA pair', async () => {
   const config = (...words: string[]) => ringwatch('-b', system.broker, 'config', ...words);
   const settings = JSON.stringify({ haPairs: { clusterLabel: 'pair', replicaLabel: '__replica__' } });
   await config('put', 'brokers/settings', '--value', settings, '--wait');
-  onTestFinished(async () => void (await config('delete', 'brokers/settings')));
+  onTestFinished(async () => {
+    await config('delete', 'brokers/settings');
+  });
   const { members } = (await request(`${system.broker}/api/v1/cluster`)) as Cluster;
   for (const [i, { addresses }] of members.entries()) {
     // Each broker sees a new pair, and the pairs that the earlier brokers have elected.

@@ -1,18 +1,16 @@
 // @module-tag chromium
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { hostname } from 'node:os';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { openBrowser } from '../browser.ts';
 import { launch, startCommand, stopLaunchers, type Launched } from '../launcher.ts';
+import { AXE } from '../page/axe.ts';
 
 const MOVES_FOR_MS = 30_000;
 /** Three times the documented time. */
 const FIRST_CHART_MS = 30_000;
-
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 let system: Launched;
 let browser: BrowserContext;

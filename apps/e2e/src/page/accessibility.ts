@@ -1,8 +1,6 @@
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import type { Page } from 'playwright-core';
+import { AXE } from './axe.ts';
 
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 /** A theme changes only colours, so the other rules run once. */
 const COLOUR_RULES = ['color-contrast', 'link-in-text-block'];
 const DESCRIBE = '({ violations }) => violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`)';

@@ -1,8 +1,6 @@
 /** The fleet page behind a reverse proxy: groups, overview, thresholds, search, and the demo's history. */
 // @module-tag chromium
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { promisify } from 'node:util';
 import type { BrowserContext, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -12,9 +10,9 @@ import { openPrefixProxy, type PrefixProxy } from '../prefix-proxy.ts';
 import { appMain } from '../system.ts';
 import { legendOf } from './chart-legend.ts';
 import { nodeReports, reportOf } from './fleet-reports.ts';
+import { AXE } from './axe.ts';
 
 const WAIT = { timeout: 30_000 };
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 let system: Launched;
 let browser: BrowserContext;

@@ -1,18 +1,17 @@
 /** The page from a user's perspective: URLs, Back, a silent network, and names and values of all sizes. */
 // @module-tag chromium
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { IS_FULL } from '../../../../tools/services/seeds.mjs';
 import { openBrowser, withoutQuic } from '../browser.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { openSilentProxy, type SilentProxy } from './silent-proxy.ts';
+import { AXE } from './axe.ts';
 
 const DEMO_HOSTS = 30;
 const WAIT = { timeout: 20_000 };
 const LONG_NAME = `web-${'x'.repeat(186)}-frankfurt`;
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 let system: Launched;
 let browser: BrowserContext;
