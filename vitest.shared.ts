@@ -49,12 +49,12 @@ const LIBRARY_SOURCE = new RegExp(
 );
 /** This module reserves ports for its process, so it must outlast `vi.resetModules`. */
 const PORTS_SOURCE = /\/tools\/services\/server-process\.mjs$/;
-const TRANSFORM_FLAG = '--experimental-transform-types';
+const LOADER_FLAG = `--import=${new URL('tools/load-sources.ts', import.meta.url).href}`;
 /** As in a broker: TurboFan's code for a function that one spec uses rarely repays its compilation. */
 const LATE_TURBOFAN_FLAG = '--invocation-count-for-turbofan=30000';
-const NATIVE_LIBRARIES = process.allowedNodeEnvironmentFlags.has(TRANSFORM_FLAG)
+const NATIVE_LIBRARIES = process.features.typescript
   ? {
-      execArgv: [TRANSFORM_FLAG, '--disable-warning=ExperimentalWarning', LATE_TURBOFAN_FLAG],
+      execArgv: [LOADER_FLAG, '--disable-warning=ExperimentalWarning', LATE_TURBOFAN_FLAG],
       server: { deps: { external: [LIBRARY_SOURCE, PORTS_SOURCE] } },
     }
   : {};

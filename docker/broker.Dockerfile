@@ -6,14 +6,14 @@
 # Run it with an init as PID 1 (`docker run --init`, `init: true`): after a failed sync the broker kills itself with
 # SIGKILL, which Linux does not deliver to PID 1 from inside its container.
 
-FROM node:24.21.0-trixie-slim AS build
+FROM node:26.15.1-trixie-slim AS build
 WORKDIR /src
 COPY . .
 # This stage is identical in all four Dockerfiles, so the layer cache runs it once. The dependencies are removed
 # in the same step, because they would make the layer ten times larger.
 RUN node tools/run.mjs nx run-many -t bundle --output-style=static && rm -rf node_modules .nx ~/.npm
 
-FROM node:24.21.0-trixie-slim
+FROM node:26.15.1-trixie-slim
 
 # A user id that the image does not know runs with group 0.
 RUN install -d -o node -g root -m 775 /var/lib/ringwatch

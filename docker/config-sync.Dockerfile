@@ -3,14 +3,14 @@
 # Build from the root of a clone:
 #   npx nx run config-sync:image
 
-FROM node:24.21.0-trixie-slim AS build
+FROM node:26.15.1-trixie-slim AS build
 WORKDIR /src
 COPY . .
 # This stage is identical in all four Dockerfiles, so the layer cache runs it once. The dependencies are removed
 # in the same step, because they would make the layer ten times larger.
 RUN node tools/run.mjs nx run-many -t bundle --output-style=static && rm -rf node_modules .nx ~/.npm
 
-FROM node:24.21.0-trixie-slim
+FROM node:26.15.1-trixie-slim
 
 # A user id that the image does not know runs with group 0.
 RUN install -d -o node -g root -m 775 /var/lib/ringwatch

@@ -18,7 +18,7 @@ export async function importSources(entrySource: string, inlined: readonly strin
   const bundle = await rolldown({
     input: entry,
     platform: 'node',
-    checks: { ineffectiveDynamicImport: false },
+    checks: { ineffectiveDynamicImport: false, ineffectiveChunkOptimization: false },
     external: (id) =>
       !id.startsWith('.') &&
       !id.startsWith('/') &&

@@ -28,7 +28,7 @@ jobs:
           - e2e --shard=1/2
           - e2e --shard=2/2
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # Tests kill processes, and the container's default PID 1 does not reap them.
       options: --init
     steps:

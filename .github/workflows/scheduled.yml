@@ -18,6 +18,7 @@ jobs:
       matrix:
         phases: [static unit contracts simulation oldest-node benches, e2e, mutants, reference, chaos]
     container:
+      # The oldest supported Node, so that the installation of the workspace is tested on it too.
       image: node:20-bookworm
       # Tests mount small disks and create network namespaces.
       options: --init --privileged
@@ -58,7 +59,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: node:20-trixie
+      image: node:26-trixie
       options: --init
     steps:
       - uses: actions/checkout@v5
@@ -91,5 +92,5 @@ jobs:
         run: >-
           docker run --rm --init --env CI=true --workdir /ringwatch
           --volume "$GITHUB_WORKSPACE:/ringwatch" --volume "$RUNNER_TEMP/consul:/usr/local/bin/consul:ro"
-          node:20-bookworm sh -c
+          node:26-bookworm sh -c
           'git config --global --add safe.directory /ringwatch && node tools/run.mjs nx run tools:consul-version'

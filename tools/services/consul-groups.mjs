@@ -61,8 +61,12 @@ export async function startConsulWithAcls({ hasKeyListPolicy = false } = {}) {
     const { AccessorID, SecretID } = await send('PUT', 'token', { Policies: [{ ID }] });
     return {
       token: SecretID,
-      setRules: async (Rules) => void (await send('PUT', `policy/${ID}`, { Name, Rules })),
-      revoke: async () => void (await send('DELETE', `token/${AccessorID}`)),
+      setRules: async (Rules) => {
+        await send('PUT', `policy/${ID}`, { Name, Rules });
+      },
+      revoke: async () => {
+        await send('DELETE', `token/${AccessorID}`);
+      },
     };
   };
   return { ...server, token, createToken };

@@ -99,7 +99,9 @@ export async function startCluster(): Promise<TargetServer> {
     leaderOf: (hostId) => leaders[partitionOf(hostId, leaders.length)] as number,
     connect: () => balanced(brokers.map((broker) => broker.connect())),
     pids: Object.fromEntries(brokers.map(({ pids }, i) => [`broker ${i + 1}`, pids['server'] as number])),
-    stop: async () => void (await Promise.all(brokers.map((broker) => broker.stop()))),
+    stop: async () => {
+      await Promise.all(brokers.map((broker) => broker.stop()));
+    },
   };
 }
 

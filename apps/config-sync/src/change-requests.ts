@@ -40,7 +40,7 @@ const change = z
     before: value.meta({ description: 'Ignored' }),
   })
   .refine((one) => one.action === undefined || (one.action === 'delete') === (one.value === undefined), {
-    message: 'a create or update requires a value, and a delete has none',
+    error: 'a create or update requires a value, and a delete has none',
     path: ['value'],
   });
 export const applyRequest = z.strictObject({

@@ -117,7 +117,9 @@ try {
   });
   const { brokers } = fleet.cluster;
   await addTimedRule(fleet);
-  await observeService(fleet, async () => void (await Promise.all(brokers.map(findWarmCpu))));
+  await observeService(fleet, async () => {
+    await Promise.all(brokers.map(findWarmCpu));
+  });
   await settled(brokers[0] as ChildApp, brokers.length);
   // The hosts were offline during the backfill.
   await until('the end of all alerts', async () =>

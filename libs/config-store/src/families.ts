@@ -87,7 +87,7 @@ const haPairs = z
   })
   .refine(({ clusterLabel, replicaLabel }) => ![clusterLabel, ...HOST_LABELS].includes(replicaLabel), {
     path: ['replicaLabel'],
-    message: `must differ from clusterLabel, ${HOST_LABELS.join(', ')}`,
+    error: `must differ from clusterLabel, ${HOST_LABELS.join(', ')}`,
   });
 
 const attributeName = z
@@ -212,7 +212,7 @@ const storageCluster = z
   .refine(isNamed, NAMED)
   .refine(isAlone, ONE_ADDRESS)
   .refine(({ standby, usesStandby }) => usesStandby !== true || standby !== undefined, {
-    message: 'usesStandby requires a standby',
+    error: 'usesStandby requires a standby',
     path: ['usesStandby'],
   })
   .meta({

@@ -103,7 +103,9 @@ describe.skipIf(!available)('discovery through DNS', () => {
     await Promise.all(Array.from({ length: COUNT + 1 }, (_, id) => register(id)));
     return { consul, dns: new DnsDiscovery({ server: `127.0.0.1:${port}` }) };
   };
-  afterAll(async () => void (await Promise.all(servers.map((server) => server.stop()))));
+  afterAll(async () => {
+    await Promise.all(servers.map((server) => server.stop()));
+  });
 
   test('finds the same instances as HTTP when the agent allows a retry over TCP', async () => {
     const { consul, dns } = await agentWith('enable_truncate = true, only_passing = true');

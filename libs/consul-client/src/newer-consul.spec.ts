@@ -100,7 +100,9 @@ test.each(LIMITS)(
     const steps = ['/session/create', '/kv/', '/txn'];
     const agent = await startAgent((url) => steps[0] !== undefined && url.includes(steps[0]) && limit);
     // A step is limited until one of its requests has failed for good.
-    const onResult = (isReachable: boolean): void => void (isReachable || steps.shift());
+    const onResult = (isReachable: boolean): void => {
+      if (!isReachable) steps.shift();
+    };
     const lock = await clientOf(agent.url, { timeoutMs: 500, onResult }).locks.acquire('job');
     expect([steps, lock.lost.aborted]).toEqual([[], false]);
   },

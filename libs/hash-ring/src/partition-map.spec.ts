@@ -113,7 +113,9 @@ test('random joins and leaves keep every set full and balanced', () => {
       else members = members.toSpliced(pick(members.length), 1);
       const { map: next, limits } = nextMap(map, members);
       const faults: string[] = [];
-      const must = (holds: boolean, claim: string): void => void (holds || faults.push(claim));
+      const must = (holds: boolean, claim: string): void => {
+        if (!holds) faults.push(claim);
+      };
       must(
         next.replicas.every((set) => new Set(set).size === REPLICAS),
         'every set is full',

@@ -41,7 +41,9 @@ function cluster(members = confStateOf(IDS)) {
     const disk = nodeLogDisk;
     const wal = Wal.open({ ...shared, ...sizes, disk, folder: join(folder, `${nodeId}`, 'wal') });
     const snapshots = new SnapshotFiles(disk, join(folder, `${nodeId}`, 'snapshots'));
-    const onPulse = (restMs: number): void => void (nodeId === 1 && rests.push(restMs));
+    const onPulse = (restMs: number): void => {
+      if (nodeId === 1) rests.push(restMs);
+    };
     const raft = new MultiRaft({ ...shared, nodeId, wal, snapshots, transport, defer: later, onPulse });
     handlers.set(nodeId, start.mock.calls[0]?.[0]);
     transport.setPeers(new Map(IDS.filter((id) => id !== nodeId).map((id) => [id, 'hub'])));

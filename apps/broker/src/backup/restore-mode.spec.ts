@@ -30,7 +30,9 @@ test('a restore is settled once when it ends or its lease expires, but not at a 
   const clock = new FakeClock();
   let settled = 0;
   const settings = new SettingsHolder(new ConfigReader({}));
-  const mode = new RestoreMode(settings, clock, silentLogger, async () => void settled++);
+  const mode = new RestoreMode(settings, clock, silentLogger, async () => {
+    settled++;
+  });
   mode.renew();
   mode.end();
   mode.end();

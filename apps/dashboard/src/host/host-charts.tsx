@@ -45,6 +45,7 @@ export interface HostChartsProps {
 export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostChartsProps): JSX.Element {
   const { reader, live, span } = shown;
   const panels = usePanels(live, reader.window);
+  // oxlint-disable-next-line typescript/no-meaningless-void-operator -- the read subscribes to the signal
   void live.changed.value; // Read so that the page follows the data.
   const compared = useEarlierReports(route.hostId, span(), live);
   const past = asked.past.value;

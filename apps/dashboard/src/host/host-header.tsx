@@ -52,6 +52,7 @@ export function HostHeader({ route, window, stepSeconds, span }: HostHeaderProps
 
 /** Shows the host's interval, or the age of its last report if the data is not live. */
 function Freshness({ window }: { readonly window: HostWindow }): JSX.Element {
+  // oxlint-disable-next-line typescript/no-meaningless-void-operator -- the read subscribes to the signal
   void window.changed.value; // Read so that it follows the data.
   const { phase, quietSinceMs } = live.state.value;
   const ageMs = nowMs.value - (window.seenAtMs ?? nowMs.value);

@@ -17,6 +17,7 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
   const HostCharts = useHostCharts();
   const data = useChartData(route);
   const { reader, live, past } = data.shown;
+  // oxlint-disable-next-line typescript/no-meaningless-void-operator -- the read subscribes to the signal
   void live.changed.value; // Read so that the first point replaces the waiting page.
   const known = useKnownHost(route.hostId, live.newest !== undefined);
   if (live.newest === undefined && known === 'missing') return <MissingHost hostId={route.hostId} />;

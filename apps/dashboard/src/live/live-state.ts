@@ -44,6 +44,7 @@ export const nowMs = signal(Date.now());
 
 /** As {@link nowMs}, on the gateway's clock, for the age of a time that a server has stated. */
 export function serverNowMs(): number {
+  // oxlint-disable-next-line typescript/no-meaningless-void-operator -- the read subscribes to the signal
   void nowMs.value; // Read so that the caller renders every second.
   return presentSeconds() * 1_000;
 }

@@ -173,7 +173,9 @@ test(
 
 test('Explore loads its editor on demand, completes names and values, and zooms', async () => {
   const scripts: string[] = [];
-  page.on('request', (request) => void (request.resourceType() === 'script' && scripts.push(request.url())));
+  page.on('request', (request) => {
+    if (request.resourceType() === 'script') scripts.push(request.url());
+  });
   await open('top');
   await page.locator('.top-table').waitFor(WAIT);
   expect(scripts.join()).not.toContain('promql-editor');

@@ -119,7 +119,9 @@ afterEach(async () => {
 });
 
 test('npm start shows a moving chart over QUIC, and the choice of WebSocket is remembered', async () => {
-  page.on('console', (message) => void (message.type() === 'error' && errors.push(message.text())));
+  page.on('console', (message) => {
+    if (message.type() === 'error') errors.push(message.text());
+  });
   const choose = async (name: string): Promise<void> => {
     await page.getByRole('button', { name: /^Transport/ }).click();
     await page.getByRole('button', { name, exact: true }).click();

@@ -34,7 +34,9 @@ async function choose(title: string, label: string): Promise<void> {
 
 /** Stores a rule with a short interval, and opens its alerts once it fires. */
 async function showAlerts(key: string, name: string, value: object): Promise<void> {
-  onTestFinished(async () => void (await request(documentUrl(key), 'DELETE')));
+  onTestFinished(async () => {
+    await request(documentUrl(key), 'DELETE');
+  });
   await request(documentUrl(key), 'PUT', { ...value, intervalMs: 1_000 });
   const alerts = (): Promise<string> => request(`${system.url}prometheus/api/v1/alerts`).then(JSON.stringify);
   await expect.poll(alerts, WAIT).toContain(name);
@@ -42,7 +44,9 @@ async function showAlerts(key: string, name: string, value: object): Promise<voi
 }
 
 async function openRule(key: string, value?: object): Promise<void> {
-  onTestFinished(async () => void (await exchange(documentUrl(key), 'DELETE')));
+  onTestFinished(async () => {
+    await exchange(documentUrl(key), 'DELETE');
+  });
   if (value !== undefined) await request(documentUrl(key), 'PUT', value);
   const listed = (): Promise<string> => request(`${system.url}prometheus/api/v1/rules`).then(JSON.stringify);
   await expect.poll(listed, WAIT).toContain(key);
@@ -70,7 +74,9 @@ afterEach(() => expect(problems.splice(0)).toEqual([]));
 afterAll(() => browser?.close());
 
 test('a new rule states its value and threshold, and the page says that nobody is notified', async () => {
-  onTestFinished(async () => void (await request(documentUrl('Answer'), 'DELETE')));
+  onTestFinished(async () => {
+    await request(documentUrl('Answer'), 'DELETE');
+  });
   await page.goto(`${system.url}alerts`);
   await page.getByText('no receiver and no Alertmanager is configured').waitFor();
   const addReceiver = page.getByRole('link', { name: 'Add a receiver' });
@@ -295,7 +301,9 @@ test('a panel creates an alert from its query, and keeps its unit in Explore', a
   const chart = { type: 'timeseries', title: 'Errors', x: 0, y: 0, w: 24, h: 9 };
   const panel = { ...chart, queries: [{ expr: 'vector(0.02)' }], style: { unit: 'percentunit' } };
   await request(url, 'PUT', { title: 'Errors', rows: [{ panels: [panel] }] });
-  onTestFinished(async () => void (await request(url, 'DELETE')));
+  onTestFinished(async () => {
+    await request(url, 'DELETE');
+  });
   await page.goto(`${system.url}dashboards/errors`);
   await press('Alert on Errors');
   await dialog().getByText('The query is now at 2 %.').waitFor();

@@ -171,7 +171,9 @@ test('Create alert saves a rule, and does not overwrite it', async ({ onTestFini
   await draftAlert();
   await button('Save rule').click();
   await page.getByText('The rule LongBacklog is saved').waitFor();
-  onTestFinished(async () => void (await request(document, 'DELETE')));
+  onTestFinished(async () => {
+    await request(document, 'DELETE');
+  });
   expect(await request(document)).toMatchObject({
     value: {
       expression: 'backlog > 617',

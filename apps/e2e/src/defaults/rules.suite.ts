@@ -111,7 +111,9 @@ test('the commands accept and show names in any language', async () => {
   const rules = names.map((alert, i) => ({ alert, expr: `vector(${i})` }));
   writeFileSync(file, JSON.stringify({ groups: [{ name: '主机', interval: '1s', rules }] }));
   expect(await cli('rules', 'import', file)).toContain('created rule (负载过高)\n');
-  onTestFinished(async () => void (await cli('rules', 'delete', '负载过高', 'rule.2', 'rule.3')));
+  onTestFinished(async () => {
+    await cli('rules', 'delete', '负载过高', 'rule.2', 'rule.3');
+  });
   expect(await cli('rules', 'list')).toMatch(/^rule\.2 +主机 .* 内存不足$/m);
   await expect.poll(() => query('ALERTS{alertname="负载过高"}'), WAIT).toHaveLength(1);
   const silenced = await cli(

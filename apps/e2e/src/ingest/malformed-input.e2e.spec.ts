@@ -281,7 +281,9 @@ function post(body: string | Buffer, headers: Record<string, string> = {}): Prom
       });
     });
     // The response may already be in flight when the write fails.
-    sent.on('error', (error: NodeJS.ErrnoException) => void (error.code === 'EPIPE' || reject(error)));
+    sent.on('error', (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EPIPE') reject(error);
+    });
     sent.end(body);
   });
 }

@@ -110,7 +110,9 @@ export function testAddPage({ pageUrl, folder, data, shell }: ListeningSystem): 
     // Another machine does not have the operator's variables.
     const agent = `env -i '${process.execPath}' db-7/package/main.js --config db-7/agent.yaml`;
     await shell(`${agent} > db-7/log 2>&1 & echo $! > db-7/pid`);
-    onTestFinished(async () => void (await shell('kill $(cat db-7/pid)')));
+    onTestFinished(async () => {
+      await shell('kill $(cat db-7/pid)');
+    });
     await expect.poll(resultText, SOON).toMatch(/1 new machine\s+new\s+db-7\s+online/);
 
     const token = page.getByRole('listitem').filter({ hasText: /rw_(\w{12})/.exec(command)?.[1] });

@@ -19,11 +19,11 @@ const semver = createRequire(import.meta.url)('semver') as {
 /** These versions declare Node 22. Check each new version on the oldest Node before listing it. */
 const REVIEWED = [
   // Loaded with the page's files, which bundles.e2e.spec.ts requests on the oldest Node. No route calls it.
-  'content-disposition@3.0.0',
+  'content-disposition@3.1.0',
   // Used only by Fastify's `inject()`, which no app calls.
   'cookie@2.0.2',
   // Builds the OpenAPI documents, which bundles.e2e.spec.ts requests on the oldest Node.
-  'zod-openapi@6.0.2',
+  'zod-openapi@6.0.3',
 ];
 
 function readManifest(folder: string): Manifest {

@@ -59,7 +59,9 @@ const statusOf = async (hostId: string): Promise<unknown> => {
 async function startInstalled(folder: string, node = process.execPath) {
   const [main, config] = [join(root, folder, 'package/main.js'), join(root, folder, 'agent.yaml')];
   const child = await ChildApp.start({ node, main, args: ['--config', config, '--http-port', '0'] });
-  onTestFinished(async () => void (await child.stop()));
+  onTestFinished(async () => {
+    await child.stop();
+  });
   return { child, readReadiness: async () => (await fetch(`${child.http}/readyz`)).text() };
 }
 

@@ -27,7 +27,9 @@ async function spawnLauncher(data: string, flags: readonly string[], env = {}) {
     child.kill('SIGINT');
     return exited;
   };
-  onTestFinished(async () => void (await stop()));
+  onTestFinished(async () => {
+    await stop();
+  });
   return { child, exited, stop };
 }
 

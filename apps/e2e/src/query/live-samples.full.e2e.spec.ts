@@ -60,7 +60,9 @@ class Subscriber {
 /** Real QUIC sessions, which `cut` ends without notice to the gateway. */
 function quicSessions(): { openSession: OpenSession; cut: () => Promise<void> } {
   const probes: ProbeSession[] = [];
-  const cut = async (): Promise<void> => void (await Promise.all(probes.map((probe) => probe.kill())));
+  const cut = async (): Promise<void> => {
+    await Promise.all(probes.map((probe) => probe.kill()));
+  };
   onTestFinished(cut);
   const openSession: OpenSession = (target, events) => {
     const probe = new ProbeSession({

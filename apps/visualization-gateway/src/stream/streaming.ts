@@ -35,7 +35,9 @@ export class Streaming {
   begin(reply: FastifyReply, contentType: string): ResponseWriter {
     const headers = { ...reply.getHeaders(), 'content-type': contentType, 'cache-control': 'no-store' };
     reply.hijack().raw.writeHead(200, headers as OutgoingHttpHeaders);
-    const onStall = (): void => void this.#stalls++;
+    const onStall = (): void => {
+      this.#stalls++;
+    };
     return new ResponseWriter(reply.raw, { clock: this.options.clock, stallMs: STALL_MS, onStall });
   }
 

@@ -112,7 +112,9 @@ export class TestCluster {
 
   /** Simulates outages by disabling the user, because a cluster's clients would bypass a proxy. */
   plug(): Plug {
-    const push = async (): Promise<void> => void (await this.callAll('acl', 'setuser', USER, 'on'));
+    const push = async (): Promise<void> => {
+      await this.callAll('acl', 'setuser', USER, 'on');
+    };
     const pull = async (): Promise<void> => {
       await this.callAll('acl', 'setuser', USER, 'off');
       await this.callAll('client', 'kill', 'user', USER);

@@ -91,7 +91,9 @@ class Run {
     await this.#recover();
     if (isRestore) {
       const { store } = world.pick(world.stores);
-      this.#inFlight = FAMILIES.map(async (family) => void (await store.release(family)));
+      this.#inFlight = FAMILIES.map(async (family) => {
+        await store.release(family);
+      });
       await this.#recover();
     }
     await world.checkConverged();

@@ -148,7 +148,9 @@ class Simulation {
 
   /** Switches a fault on, and off after a random time or at the end of the round. */
   #during(set: (on: boolean) => unknown, durationMsMax = 6_000): void {
-    const remedy = (): void => void (this.#remedies.delete(remedy) && set(false));
+    const remedy = (): void => {
+      if (this.#remedies.delete(remedy)) set(false);
+    };
     this.#remedies.add(remedy);
     set(true);
     this.world.after(this.world.below(durationMsMax), remedy);

@@ -106,8 +106,11 @@ describe('limits', () => {
     );
     const controller = new AbortController();
     let work = 0;
-    const checkpoint = (amount: number) =>
-      void ((work += amount) > 100_000 && controller.abort(new Error('left')));
+    const checkpoint = (amount: number) => {
+      work += amount;
+      if (work > 100_000) controller.abort(new Error('left'));
+      return undefined;
+    };
     await expect(
       run('quantile_over_time(0.5, a[1h])', { source, checkpoint, signal: controller.signal }),
     ).rejects.toThrow('left');

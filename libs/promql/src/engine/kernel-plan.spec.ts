@@ -66,7 +66,10 @@ test('the kernels equal the TypeScript functions and aggregations bit for bit', 
 
 test('queries that pause within a series share the kernels without affecting each other', async () => {
   let pauses = 0;
-  const checkpoint = () => Promise.resolve(void pauses++);
+  const checkpoint = () => {
+    pauses++;
+    return Promise.resolve();
+  };
   const run = async (query: string, factor: number) => {
     const long = Array.from({ length: 4_000 }, (_, i) => [i * 1_000, (i * factor) % 101] as const);
     const source = new MemorySource().add({ __name__: 'x' }, long);

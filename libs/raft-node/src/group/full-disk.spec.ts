@@ -263,7 +263,12 @@ test('a snapshot leaves no file if its last write hits a full disk', () => {
 test('a group that stops while it takes a snapshot leaves no file behind', async () => {
   const { raft, run, lead } = node(ROOMY);
   let closed = 0;
-  const endless = { next: () => Buffer.alloc(KIB), close: () => void closed++ };
+  const endless = {
+    next: () => Buffer.alloc(KIB),
+    close: () => {
+      closed++;
+    },
+  };
   const group = await lead(() => endless);
   group.takeSnapshot();
   await run();

@@ -87,7 +87,9 @@ export class MessageLane {
       const dialer: PeerDialer = new PeerDialer(context, to, address, lane, {
         onUp: () => this.#up(dialer),
         onDown: (reason) => this.#down(dialer, reason),
-        onWritten: () => void (dialer === this.#dialer && this.#onWritten()),
+        onWritten: () => {
+          if (dialer === this.#dialer) this.#onWritten();
+        },
         onFrame: (kind, body) => this.#onFrame(kind, body),
       });
       return dialer;

@@ -71,7 +71,7 @@ export class PeerAcceptor {
     this.#events = events;
     this.#socket = socket;
     this.#reader = new FrameReader((kind, body) => this.#frame(kind, body), HELLO_BYTES_MAX);
-    socket.on('data', (received) => this.#received(received));
+    socket.on('data', (received: Buffer) => this.#received(received));
     socket.on('error', (error: NodeJS.ErrnoException) => this.#end(isGone(error.code)));
     socket.on('end', () => this.#end(true));
     socket.on('close', () => this.#end(false));

@@ -118,7 +118,7 @@ export class PeerDialer {
     const socket = dialPeer(this.#address, this.#context.certificates, () => this.#sendHello(socket));
     this.#socket = socket;
     const reader = new FrameReader((kind, body) => this.#frame(socket, kind, body), HELLO_BYTES_MAX);
-    socket.on('data', (received) => this.#received(socket, reader, received));
+    socket.on('data', (received: Buffer) => this.#received(socket, reader, received));
     socket.on('error', (error: NodeJS.ErrnoException) => this.#lost(socket, reasonOf(error)));
     socket.on('end', () => this.#lost(socket, 'EOF'));
     socket.on('close', () => this.#lost(socket, 'closed'));

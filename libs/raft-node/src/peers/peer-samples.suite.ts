@@ -46,7 +46,9 @@ export function sourceOf(
       if (chunk !== undefined) counts.read++;
       return chunk;
     },
-    close: () => void counts.closed++,
+    close: () => {
+      counts.closed++;
+    },
     get read() {
       return counts.read;
     },

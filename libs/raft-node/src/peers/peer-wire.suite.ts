@@ -80,7 +80,7 @@ export class PeerWire {
     const connection: ProxiedConnection = { near, far, lane: undefined };
     this.#open.add(connection);
     this.connections++;
-    near.on('data', (bytes) => {
+    near.on('data', (bytes: Buffer) => {
       connection.lane ??= WIRE_LANES[bytes[LANE_AT] ?? WIRE_LANES.length];
       if (connection.lane !== undefined && this.#isHeld(connection.lane)) near.pause();
       if (!far.write(bytes)) near.pause();

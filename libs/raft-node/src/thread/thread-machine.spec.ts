@@ -46,7 +46,9 @@ function source(count: number, last: () => undefined = () => undefined) {
   const made = {
     closed: 0,
     next: () => (left-- > 0 ? CHUNK : last()),
-    close: () => void made.closed++,
+    close: () => {
+      made.closed++;
+    },
   };
   return made;
 }

@@ -229,7 +229,9 @@ export class SimulatedLogDisk implements LogDisk {
       },
       operate: () => this.#operate(),
       fails: () => this.#fails(),
-      synced: () => void this.counters.syncs++,
+      synced: () => {
+        this.counters.syncs++;
+      },
       schedule: (done) => this.#schedule(() => epoch === this.#epoch && !this.#isDown && done()),
       grow: (bytes) => {
         let usedBytes = bytes;

@@ -46,7 +46,7 @@ export interface CertificateVolume {
 /** Returns the driver's default kind of key: RSA 2048 in PKCS #1. It is slow, so the pods share one. */
 export function generateKey(): string {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 });
-  return privateKey.export({ type: 'pkcs1', format: 'pem' }).toString();
+  return privateKey.export({ type: 'pkcs1', format: 'pem' });
 }
 
 /** Writes or renews the files in `folder`. Like the driver, it replaces them together through a link. */

@@ -8,6 +8,7 @@ import { HTTPParser } from 'http-parser-js';
 
 /** The parser's time is quadratic in the length of a header, and it checks this limit after each input. */
 const HEADER_BYTES_MAX = 8 * 1024;
+const MALFORMED = 'the response has a malformed header; correct the server';
 const HEADER_ERRORS = new Set([
   'HPE_INVALID_VERSION',
   'HPE_INVALID_HEADER_TOKEN',
@@ -50,7 +51,8 @@ function replaceParser(socket: Socket, response: IncomingMessage, parser: Parser
       }
       if (response.complete) socket.destroy();
     } catch (error) {
-      socket.destroy(error as Error);
+      const isBadLength = (error as NodeJS.ErrnoException).code === 'HPE_INVALID_CONTENT_LENGTH';
+      socket.destroy(isBadLength ? new Error(MALFORMED) : (error as Error));
     }
   });
 }
@@ -63,10 +65,8 @@ function createParser(response: IncomingMessage, onHeaders: () => void): Parser 
     response.statusCode = statusCode;
     for (let i = 0; i < headers.length; i += 2)
       response.headers[(headers[i] as string).toLowerCase()] ??= headers[i + 1];
-    // The parser validates neither a length nor the size of a chunk.
-    const { 'content-length': length = '0', 'transfer-encoding': encoding } = response.headers;
-    if (encoding !== undefined || !/^\d+$/.test(length))
-      throw new Error('the response has a malformed header; correct the server');
+    // The parser checks only the first digit of the size of a chunk.
+    if (response.headers['transfer-encoding'] !== undefined) throw new Error(MALFORMED);
     onHeaders();
   };
   parser[HTTPParser.kOnBody] = (data, start, length) => response.push(data.subarray(start, start + length));

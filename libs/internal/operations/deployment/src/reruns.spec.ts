@@ -177,7 +177,7 @@ test.each<[string, [string, string, string], string]>([
     'must name a valid role',
   ],
 ])('the model finds a generator that %s', { tags: ['full'] }, async (_, bug, violation) => {
-  const library = (await importWithBug(new URL('.', import.meta.url), bug)) as typeof deployment;
+  const library = await importWithBug<typeof deployment>(new URL('.', import.meta.url), bug);
   const runSeeds = async (): Promise<void> => {
     for (let seed = 1; seed <= PLANTED_BUG_SEEDS; seed++) await runModel(library, seed);
   };

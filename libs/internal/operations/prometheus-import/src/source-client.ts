@@ -88,7 +88,7 @@ export class SourceClient {
     return this.#request('read', responseType, {
       method: 'POST',
       headers,
-      body: new Blob([body]),
+      body: new Blob([body.slice()]),
     });
   }
 

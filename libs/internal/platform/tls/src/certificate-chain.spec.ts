@@ -34,7 +34,7 @@ interface Profile {
 const newKeys = (): Promise<webcrypto.CryptoKeyPair> =>
   webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
 const keys = { root: await newKeys(), middle: await newKeys(), leaf: await newKeys() };
-const key = KeyObject.from(keys.leaf.privateKey).export({ type: 'pkcs8', format: 'pem' }) as string;
+const key = KeyObject.from(keys.leaf.privateKey).export({ type: 'pkcs8', format: 'pem' });
 
 async function issue(name: keyof typeof keys, profile: Profile = {}): Promise<string> {
   const { from = -10, until = 100, isCa = name !== 'leaf', pathLength, isServerOnly } = profile;

@@ -27,7 +27,9 @@ beforeAll(async () => {
   broker = Certificates.open(await certify(authority, 'broker', 'b1'), { clock, onRefused });
   server = createServer(serverOptions(broker));
   guardServer(server, broker, welcomed);
-  server.on('secureConnection', (socket) => void (socket.destroyed || socket.end('welcome')));
+  server.on('secureConnection', (socket) => {
+    if (!socket.destroyed) socket.end('welcome');
+  });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   ({ port } = server.address() as AddressInfo);

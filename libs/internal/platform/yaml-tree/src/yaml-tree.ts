@@ -35,7 +35,10 @@ export class YamlTree {
     const anchors = new Map<string, Node>();
     visit(document, {
       Node: (_, node) => {
-        if (!isAlias(node)) return void (node.anchor !== undefined && anchors.set(node.anchor, node));
+        if (!isAlias(node)) {
+          if (node.anchor !== undefined) anchors.set(node.anchor, node);
+          return undefined;
+        }
         this.#targets.set(node, anchors.get(node.source));
         if (!anchors.has(node.source)) this.fail(this.#lineOf(node), `alias *${node.source} has no anchor`);
       },

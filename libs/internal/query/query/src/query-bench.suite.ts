@@ -123,7 +123,9 @@ export class QueryBench {
         yield* servePeerRead(peer, request, signal);
       },
     });
-    onTestFinished(async () => void (await Promise.all(this.benches.map((bench) => bench.close()))));
+    onTestFinished(async () => {
+      await Promise.all(this.benches.map((bench) => bench.close()));
+    });
   }
 
   readerWith(chunkCache: ChunkCache | undefined): LocalReader {
@@ -190,7 +192,7 @@ export class QueryBench {
       servers.push(new QueryServer(port2, settings, systemClock));
       workers.push(events);
       return {
-        postMessage: (message, transfer) => port1.postMessage(message, transfer),
+        postMessage: (message, transfer: ArrayBuffer[] = []) => port1.postMessage(message, transfer),
         on: (event, listener) => port1.on(event, listener),
         once: (event, listener) => events.once(event, listener),
         terminate: async () => port1.close(),

@@ -126,6 +126,7 @@ export class Ingest {
       late,
       faults: refusals.map(toItemFault),
       applied: [...applied],
+      // oxlint-disable-next-line typescript/no-deprecated -- released clients read it
       index: logIndex,
       ...(isForwarded && { forwarded: true }),
     };

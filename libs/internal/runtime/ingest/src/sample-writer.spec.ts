@@ -204,7 +204,9 @@ test('metadata goes to the partition of its name, and again only after a change 
 
 test("a client's quota of new hosts does not count the hosts that the leader knows", async () => {
   const { clock, partitions, replica } = new MemoryIngest();
-  onTestFinished(async () => void (await Promise.all([replica.stop(0), clock.advance(100)])));
+  onTestFinished(async () => {
+    await Promise.all([replica.stop(0), clock.advance(100)]);
+  });
   const { ingest } = createIngest({
     partitions,
     settings: SETTINGS,

@@ -26,7 +26,10 @@ interface Listener {
 async function listening(options: ConnectionsOptions = {}): Promise<Listener> {
   let waits = 0;
   const server: Server = createServer(SERVER_OPTIONS, (request, response) => {
-    if (request.url === '/wait') return void waits++;
+    if (request.url === '/wait') {
+      waits++;
+      return;
+    }
     if (request.url === '/long') return void response.end(LONG);
     request.resume();
     request.once('end', () => response.end('alive'));

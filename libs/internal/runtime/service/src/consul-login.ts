@@ -54,6 +54,7 @@ function readCa(path: string): string {
   try {
     const pem = readFileSync(path, 'utf8');
     // Node's TLS client silently ignores a CA that it cannot parse.
+    // oxlint-disable-next-line typescript/no-meaningless-void-operator -- the constructor validates
     void new X509Certificate(pem);
     return pem;
   } catch (cause) {

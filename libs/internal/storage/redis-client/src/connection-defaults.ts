@@ -1,5 +1,5 @@
 /**
- * Supplies three defaults that ioredis 6.0.0 lacks: the TLS server name (SNI), the login for Sentinels, and
+ * Supplies three defaults that ioredis 6.2.0 lacks: the TLS server name (SNI), the login for Sentinels, and
  * the address of a cluster node that does not know its own.
  *
  * Tested by topologies.contract.spec.ts and redis-tls.contract.spec.ts.
@@ -19,13 +19,18 @@ export interface SentinelConnector {
 type SlotRange = [first: number, last: number, ...nodes: [host: string | null, port: number][]];
 type SlotsCallback = (error: Error | null, ranges?: SlotRange[]) => void;
 
+/**
+ * On a maintenance notification, ioredis would extend the timeouts to 10 s and replace the guarded connector.
+ */
+export const NO_HANDOFFS = { maintNotifications: 'disabled' } as const satisfies RedisOptions;
+
 const LOGIN_REFUSED = /^(?:NOAUTH|WRONGPASS)\b/;
 
 /** Must be called before `redis` connects. Changes this instance only. */
 export function applyConnectionDefaults(redis: Redis): void {
   const { options } = redis;
   if (options.sentinels) return configureSentinels(redis);
-  if (options.tls) options.tls = withServerName(options.tls, options.host);
+  if (typeof options.tls === 'object') options.tls = withServerName(options.tls, options.host);
   fillUnknownHosts(redis);
 }
 
@@ -46,7 +51,7 @@ function configureSentinels(redis: Redis): void {
   const connect = connector.connectToSentinel.bind(connector);
   connector.connectToSentinel = (sentinel, overrides) => {
     const tls = options.sentinelTLS && { tls: withServerName(options.sentinelTLS, sentinel.host) };
-    return connect(sentinel, { ...login, ...tls, ...overrides });
+    return connect(sentinel, { ...NO_HANDOFFS, ...login, ...tls, ...overrides });
   };
   const resolve = connector.resolve.bind(connector);
   connector.resolve = async (sentinel) => {

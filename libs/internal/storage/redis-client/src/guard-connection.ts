@@ -2,32 +2,31 @@
  * Keeps the commands and connections that ioredis creates by itself from crashing the process or writing to
  * the wrong database. Every ioredis connection of this package goes through {@link guardConnection}.
  *
- * The table lists all such commands in ioredis 6.0.0. Repeat the audit when you upgrade it.
+ * The table lists all such commands in ioredis 6.2.0. Repeat the audit when you upgrade it.
  *
  * | sent | commands | on failure, ioredis |
  * |---|---|---|
  * | in the handshake | HELLO, AUTH | reconnects |
  * | in the handshake | CLIENT SETINFO, CLIENT SETNAME, READONLY | ignores it |
  * | in the handshake | SELECT | **continues on database 0** |
- * | after a reconnect | SELECT, SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE | **leaves the rejection unhandled** |
+ * | after a reconnect | SELECT, SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE | emits an error |
  * | after an ASK redirect | ASKING | **leaves the rejection unhandled** |
  * | on a change of role | READONLY, READWRITE | ignores it |
  * | on a duplicate connection | CLUSTER SLOTS | tries the next node |
  * | to a Sentinel | SENTINEL GET-MASTER-ADDR-BY-NAME, SENTINEL SENTINELS | tries the next Sentinel |
- * | to a Sentinel | SUBSCRIBE | ignores it at first; **unhandled after a reconnect** |
+ * | to a Sentinel | SUBSCRIBE | ignores it at first; emits an error after a reconnect |
  *
- * INFO, CLUSTER INFO, MONITOR and HIMPORT are sent only with options that this package does not set.
+ * INFO, CLUSTER INFO, MONITOR and HIMPORT are sent only with options that this package does not set, and it
+ * turns CLIENT MAINT_NOTIFICATIONS off.
  *
  * Tested by guard-connection.contract.spec.ts.
  */
 import type { Socket } from 'node:net';
 import { Fault } from '@ringwatch/kernel';
 import { Redis, type RedisOptions } from 'ioredis';
-import { applyConnectionDefaults } from './connection-defaults.ts';
+import { applyConnectionDefaults, NO_HANDOFFS } from './connection-defaults.ts';
 import { requireProgress } from './connection-progress.ts';
 import { followMissedFailovers } from './missed-failovers.ts';
-
-const UNHANDLED_COMMANDS = new Set(['select', 'subscribe', 'psubscribe', 'ssubscribe', 'asking']);
 
 /** The parts of ioredis that open further connections. */
 interface Internals {
@@ -40,7 +39,7 @@ const ignore = (): void => undefined;
 /** As `new Redis(options)`, guarded before the first connection attempt. */
 export function createRedis(options: RedisOptions): Redis {
   const { lazyConnect = false } = options;
-  const redis = guardConnection(new Redis({ ...options, lazyConnect: true }));
+  const redis = guardConnection(new Redis({ ...NO_HANDOFFS, ...options, lazyConnect: true }));
   redis.options.lazyConnect = lazyConnect;
   if (!lazyConnect) redis.connect().catch(ignore); // The error event reports the cause.
   return redis;
@@ -81,12 +80,12 @@ function handleSocketErrors(redis: Redis): void {
   });
 }
 
-/** A caller that awaits one of these commands still receives its rejection. */
+/** A caller that awaits ASKING still receives its rejection. */
 function handleRejections(redis: Redis): void {
   const send = redis.sendCommand.bind(redis);
   redis.sendCommand = (command, stream) => {
     const reply = send(command, stream);
-    if (UNHANDLED_COMMANDS.has(command.name)) (reply as Promise<unknown>).catch(ignore);
+    if (command.name === 'asking') (reply as Promise<unknown>).catch(ignore);
     return reply;
   };
 }

@@ -19,6 +19,7 @@ import { isCluster } from './server-info.ts';
 
 // ioredis 6 defines a class that extends String. V8 then puts `String.prototype` in slow mode and stops
 // inlining string methods in the whole process. Enumerating the keys of a derived object restores fast mode.
+// oxlint-disable-next-line typescript/no-meaningless-void-operator -- only the enumeration matters
 for (const key in Object.create(String.prototype)) void key;
 
 const RECONNECT_MAX_MS = 500;

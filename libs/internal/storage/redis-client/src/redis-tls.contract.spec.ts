@@ -98,10 +98,8 @@ describe.skipIf(!testServer('redis').available)('redis over TLS', () => {
 
   test('each connection reloads the TLS files, or falls back to the last valid set', async () => {
     const { port, tlsPort } = await start();
-    const [own, next] = await Promise.all([
-      certify(await newAuthority(), 'broker', 'b'),
-      certify(authority, 'broker', 'b'),
-    ]);
+    const other = await newAuthority();
+    const [own, next] = await Promise.all([certify(other, 'broker', 'b'), certify(authority, 'broker', 'b')]);
     const url = `rediss://127.0.0.1:${tlsPort}?${filesIn(own)}`;
     const ping = pinging(url);
     await expect.poll(ping, WAIT).toMatch('certificate');

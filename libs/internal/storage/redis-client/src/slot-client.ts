@@ -68,8 +68,6 @@ export class SlotClient {
   close(): void {
     this.#listeners.clear();
     this.#cluster.disconnect();
-    // In ioredis 6.0.0, a refresh in flight restarts the periodic refresh, which keeps the process alive.
-    this.#cluster.refreshSlotsCache = () => undefined;
   }
 
   #onSlotMap(): void {

@@ -1,7 +1,7 @@
 /**
  * Writes a store with history blocks of the current format. Never replace the archive of a released format.
  *
- * usage: node --experimental-transform-types --conditions=@ringwatch/source write-fixture.ts ARCHIVE
+ * usage: node --import ROOT/tools/load-sources.ts -C @ringwatch/source write-fixture.ts ARCHIVE
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

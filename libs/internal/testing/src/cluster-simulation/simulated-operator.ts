@@ -87,7 +87,10 @@ export class SimulatedOperator {
   }
 
   #finalise(): void {
-    if (this.world.state().clusterVersion === CLUSTER_VERSION) return void this.counts.finalised++;
+    if (this.world.state().clusterVersion === CLUSTER_VERSION) {
+      this.counts.finalised++;
+      return;
+    }
     this.#propose({ kind: 'version', version: CLUSTER_VERSION });
     this.world.time.after(POLL_MS, () => this.#finalise());
   }

@@ -29,4 +29,4 @@ for (let seed = 1; seed <= Number(count); seed++) {
   });
   if (violation !== undefined) break;
 }
-process.disconnect();
+process.disconnect?.();

@@ -299,7 +299,10 @@ export class SimulatedStore {
 
   #set<K, T>(map: Map<K, T>, key: K, value: T | undefined): void {
     const before = map.get(key);
-    const put = (one: T | undefined): void => void (one === undefined ? map.delete(key) : map.set(key, one));
+    const put = (one: T | undefined): void => {
+      if (one === undefined) map.delete(key);
+      else map.set(key, one);
+    };
     this.#journal.push({ atMs: this.time.nowMs, undo: () => put(before) });
     put(value);
   }

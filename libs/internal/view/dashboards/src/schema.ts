@@ -320,11 +320,11 @@ export const dashboardSchema = z
   })
   .refine(({ rows }) => rows.flatMap(({ panels }) => panels).length <= PANELS_MAX, {
     path: ['rows'],
-    message: `a dashboard has at most ${PANELS_MAX} panels; split it`,
+    error: `a dashboard has at most ${PANELS_MAX} panels; split it`,
   })
   .refine(({ variables = [] }) => new Set(variables.map(({ name }) => name)).size === variables.length, {
     path: ['variables'],
-    message: 'two variables have the same name',
+    error: 'two variables have the same name',
   });
 
 export type Dashboard = z.infer<typeof dashboardSchema>;

@@ -152,6 +152,7 @@ async function findCaProblem(path: string | undefined): Promise<string | undefin
   if (!Buffer.isBuffer(content)) return `cannot read the ca_file ${path}; correct its path or permissions`;
   try {
     // As a string, a certificate in DER format is refused.
+    // oxlint-disable-next-line typescript/no-meaningless-void-operator -- the constructor validates
     void new X509Certificate(content.toString());
     return undefined;
   } catch {

@@ -33,7 +33,9 @@ async function simulate({
           await sleep(clock, 1_000, signal);
         }
       },
-      close: () => void outcome.closed++,
+      close: () => {
+        outcome.closed++;
+      },
     };
   };
   const pool = new Pool(connect, clock);

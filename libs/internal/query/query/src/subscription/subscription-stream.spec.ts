@@ -39,7 +39,10 @@ class FakeCall extends EventEmitter {
     }
     let turns = this.drainsAfter();
     if (turns === 0) return true;
-    const wait = (): void => void (turns-- > 0 ? queueMicrotask(wait) : this.emit('drain'));
+    const wait = (): void => {
+      if (turns-- > 0) queueMicrotask(wait);
+      else this.emit('drain');
+    };
     wait();
     return false;
   }

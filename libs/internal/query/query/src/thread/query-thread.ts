@@ -211,7 +211,7 @@ export class QueryThread {
       headSources === undefined || headBytes === 0
         ? undefined
         : new HeadFeed({ ...headSources, partitionCount, send, clock, logger, onFailed });
-    const reads = new ReadRelay(reader, (message, transfer) => {
+    const reads = new ReadRelay(reader, (message, transfer = []) => {
       // The head is never older than a reply, such as the revisions under which a result is cached.
       feed?.flush();
       worker.postMessage(message, transfer);

@@ -6,4 +6,5 @@ import { QueryServer } from './query-server.ts';
 import type { ThreadSettings } from './thread-protocol.ts';
 
 assert(parentPort !== null, 'the query worker must run in a worker thread');
+// oxlint-disable-next-line typescript/no-meaningless-void-operator -- the port keeps the server alive
 void new QueryServer(parentPort, workerData as ThreadSettings, systemClock);

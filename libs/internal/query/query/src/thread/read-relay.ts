@@ -30,7 +30,7 @@ export class ReadRelay {
 
   constructor(
     private readonly reader: PartitionReader,
-    private readonly send: (message: ToQueryThread, transfer?: readonly ArrayBuffer[]) => void,
+    private readonly send: (message: ToQueryThread, transfer?: ArrayBuffer[]) => void,
   ) {}
 
   /** Lets the query use the barrier of the earlier queries with the same evaluation time. */

@@ -83,7 +83,8 @@ export type FromQueryThread =
 
 /** The part of a `Worker` or `MessagePort` that the protocol uses. */
 export interface ThreadPort<In, Out> {
-  postMessage(message: Out, transfer?: readonly ArrayBuffer[]): void;
+  postMessage(message: Out): void;
+  postMessage(message: Out, transfer: ArrayBuffer[]): void;
   on(event: 'message', listener: (message: In) => void): unknown;
 }
 

@@ -63,6 +63,8 @@ export function openHistory(options: OpenHistoryOptions): OpenedHistory {
       mover.start(partitions);
       legacy.start();
     },
-    stop: async () => void (await Promise.all([legacy.stop(), mover.stop()])),
+    stop: async () => {
+      await Promise.all([legacy.stop(), mover.stop()]);
+    },
   };
 }

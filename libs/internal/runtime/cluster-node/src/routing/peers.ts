@@ -173,7 +173,7 @@ class PeerStream {
 
   constructor(
     private readonly address: string,
-    private readonly options: PeersOptions,
+    options: PeersOptions,
     private readonly listener: StreamListener,
   ) {
     this.#client = new PeerServiceClient(address, options.credentials, { ...CHANNEL_OPTIONS, ...KEEPALIVE });

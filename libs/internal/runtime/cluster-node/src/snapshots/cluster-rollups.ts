@@ -78,7 +78,10 @@ export class ClusterRollups {
       callPeer({ channels: routing.channels, address }, REQUEST_TIMEOUT_MS, (peer, ...rest) =>
         peer.mergeRollups(request, ...rest),
       );
-    if (isShared) return void (await this.#onAnyReplica(partition, send));
+    if (isShared) {
+      await this.#onAnyReplica(partition, send);
+      return;
+    }
     const { members } = state();
     const holders = [...state().copiesOf(partition).keys()].flatMap((id) => members.get(id) ?? []);
     const up = holders.filter((member) => member.id === self || member.state !== 'down');

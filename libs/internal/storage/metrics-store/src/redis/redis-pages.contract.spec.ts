@@ -30,7 +30,9 @@ async function open() {
   const clock = new SetClock();
   const store = await redisPageStore(url, 'bare', clock);
   const redis = new Redis(url);
-  onTestFinished(async () => void (await Promise.all([store.close(), redis.quit()])));
+  onTestFinished(async () => {
+    await Promise.all([store.close(), redis.quit()]);
+  });
   const { keyspace } = store;
   const prefix = keyspace.hosts().replace('monitor:hosts', '');
   const kinds = async () => (await redis.keys(`${prefix}*`)).map((key) => keyspace.parse(key)?.kind);

@@ -23,7 +23,9 @@ async function start(...args: string[]): Promise<Server> {
 async function copyHost({ url }: Server) {
   const from = new RedisStore({ url: `${url}/1` });
   const to = new RedisStore({ url });
-  onTestFinished(async () => void (await Promise.all([from.close(), to.close()])));
+  onTestFinished(async () => {
+    await Promise.all([from.close(), to.close()]);
+  });
   await Promise.all([from.ready(), to.ready()]);
   const report = reportOf('web-1', Math.floor(Date.now() / 1_000), { load1: 1 });
   await from.write([report], { retentionMs: RETENTION_MS, logged: { log: 'moved', index: 7 } });

@@ -198,9 +198,9 @@ test.each<[string, () => unknown, () => unknown, RegExp]>([
   [
     'frames are passed on unchanged',
     () =>
-      vi
-        .spyOn(FrameOrder.prototype, 'deliver')
-        .mockImplementation((_first, _last, frame, output) => void (frame && output.push(frame))),
+      vi.spyOn(FrameOrder.prototype, 'deliver').mockImplementation((_first, _last, frame, output) => {
+        if (frame) output.push(frame);
+      }),
     fuzzIntact,
     /out of order|wrong older/,
   ],

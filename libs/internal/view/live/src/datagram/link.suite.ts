@@ -16,7 +16,9 @@ export class Link {
   readonly sender = new DatagramSender({
     stream: (bytes) => void this.downstream.push(bytes),
     datagram: (bytes) => void this.datagrams.push(bytes),
-    close: () => void this.portCloses++,
+    close: () => {
+      this.portCloses++;
+    },
   });
   readonly receiver = new DatagramReceiver((bytes) => void this.upstream.push(bytes));
 

@@ -56,7 +56,9 @@ beforeEach(async () => {
   void feed.follow(events, {
     onReports: (reports) => fresh.push(...reports.map(({ hostId, timestamp }) => `${hostId}@${timestamp}`)),
     onForgotten: (hostIds) => forgotten.push(...hostIds),
-    onSnapshot: () => void snapshots++,
+    onSnapshot: () => {
+      snapshots++;
+    },
     onStatus: ({ state }: SourceStatus) => states.push(state),
   });
   await settle();

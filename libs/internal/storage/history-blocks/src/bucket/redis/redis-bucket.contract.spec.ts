@@ -51,7 +51,9 @@ async function listPieces({ prefix }: RedisBucketAddress): Promise<string[]> {
 
 async function configure(name: string, value: string, original: string): Promise<void> {
   await ask('config', 'set', name, value);
-  onTestFinished(async () => void (await ask('config', 'set', name, original)));
+  onTestFinished(async () => {
+    await ask('config', 'set', name, original);
+  });
 }
 
 function restrictedAddress(database: number): RedisBucketAddress {
