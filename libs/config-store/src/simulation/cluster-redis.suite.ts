@@ -19,6 +19,7 @@ export class ClusterRedis implements SimulatedRedis {
   failovers = 0;
   readonly #copy: RedisCopy;
   readonly #listeners = new Set<CopyListener>();
+  readonly #observers = new Set<(document: ConfigDocument) => void>();
   readonly #events = new EventEmitter();
   /** Ends after the last queued command. It rejects only if a fault could not be injected. */
   #queue: Promise<unknown>;
@@ -48,6 +49,7 @@ export class ClusterRedis implements SimulatedRedis {
       const hintsBefore = this.#hints;
       const outcome = await this.#copy.apply(document);
       if (outcome !== 'applied') return outcome;
+      for (const observe of this.#observers) observe(document);
       if (this.#hints === hintsBefore) await once(this.#events, 'hint');
       this.#writes++;
       if (this.#writes % WRITES_PER_TOPOLOGY_CHANGE === 0) this.#inject(() => this.#changeTopology());
@@ -59,6 +61,12 @@ export class ClusterRedis implements SimulatedRedis {
     this.#listeners.add(listener);
     listener.onSubscribed();
     return () => this.#listeners.delete(listener);
+  }
+
+  /** A new primary may repeat earlier notifications, which the cluster bus has relayed to it late. */
+  watchWrites(observe: (document: ConfigDocument) => void): () => void {
+    this.#observers.add(observe);
+    return () => this.#observers.delete(observe);
   }
 
   clear(): void {

@@ -2,6 +2,7 @@
 import type { EmbeddedConsul, KvStore } from '@ringwatch/consul-client';
 import { Fault, randomBelow, sleep, type Clock, type Random } from '@ringwatch/kernel';
 import type { ConfigCopy, CopyListener, MemoryCopy } from '../config-copy.ts';
+import type { ConfigDocument } from '../document.ts';
 
 const LATENCY_MS_MAX = 60;
 /** A few messages are delayed for so long that later writes overtake them. */
@@ -16,6 +17,8 @@ export async function backUp(consul: EmbeddedConsul): Promise<() => Promise<unkn
 
 /** A copy with the faults that the simulation injects. */
 export interface SimulatedRedis extends Required<ConfigCopy>, Pick<MemoryCopy, 'clear' | 'down' | 'tamper'> {
+  /** Reports each accepted write, for a Redis whose notifications do not show their order. */
+  watchWrites?(observe: (document: ConfigDocument) => void): () => void;
   /** Resolves when no real I/O is in flight. */
   readonly settle?: () => Promise<void>;
 }

@@ -156,6 +156,6 @@ export class World implements Environment {
   #watchCopy(): void {
     this.#stopWatchingCopy();
     const listener = { onMessage: this.checker.monotonic('Redis'), onSubscribed: () => undefined };
-    this.#stopWatchingCopy = this.redis.subscribe(listener);
+    this.#stopWatchingCopy = this.redis.watchWrites?.(listener.onMessage) ?? this.redis.subscribe(listener);
   }
 }
