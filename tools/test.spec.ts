@@ -15,7 +15,7 @@ beforeEach(() => {
   for (const path of ['tools', 'package.json', 'tsconfig.base.json', 'vitest.config.ts', 'vitest.shared.ts'])
     cpSync(join(root, path), join(workspace, path), { recursive: true, filter: isSource });
   for (const folder of ['libs', 'apps', 'bin', 'node_modules']) mkdirSync(join(workspace, folder));
-  for (const path of ['node_modules/vitest', 'node_modules/fast-check'])
+  for (const path of ['node_modules/vitest', 'node_modules/fast-check', 'node_modules/rolldown'])
     symlinkSync(join(root, path), join(workspace, path));
   symlinkSync(process.execPath, join(workspace, 'bin', 'node'));
   writeFileSync(join(workspace, 'tools/build.mjs'), '');
