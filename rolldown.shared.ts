@@ -159,7 +159,7 @@ function completeFolder(
         private: true,
         type: 'module',
         bin: { [name.replace('@ringwatch/', 'ringwatch-')]: 'main.js' },
-        engines: { node: '>=20.19.0' },
+        engines: { node: '>=26' },
         ...(native && {
           dependencies: {
             [NATIVE_PACKAGE]: readManifest(import.meta.dirname).dependencies?.[NATIVE_PACKAGE],

@@ -8,7 +8,7 @@ import { listProjects } from './services/projects.mjs';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const SCOPE = '@ringwatch/';
 
-const DOM_LIB = ['es2023', 'es2024.string', 'dom', 'dom.iterable'];
+const DOM_LIB = ['es2025', 'esnext.disposable', 'dom', 'dom.iterable'];
 /** Compiler options of the projects whose code runs in a browser, in whole or in part. */
 const BROWSER_OPTIONS = {
   [`${SCOPE}dashboard`]: {

@@ -27,7 +27,7 @@ interface Manifest {
 
 export class ImportGraph {
   readonly #workspace: Workspace;
-  /** Source files by specifier, such as `@ringwatch/metrics/internal`. */
+  /** Source files by specifier, such as `@ringwatch/metrics`. */
   readonly #entryPoints = new Map<string, string[]>();
   /** Source files by package folder and specifier, such as `libs/live-client#platform`. */
   readonly #subpaths = new Map<string, string[]>();

@@ -4,13 +4,11 @@ import { docPaths } from './doc-paths.ts';
 import { flagVariables } from './flag-variables.ts';
 import { importCycles } from './import-cycles.ts';
 import { leftovers } from './leftovers.ts';
-import { legacyImports } from './legacy-imports.ts';
 import { length } from './length.ts';
 import { names } from './names.ts';
 import { ownFolder } from './own-folder.ts';
 import { packedLinks } from './packed-links.ts';
 import { purity } from './purity.ts';
-import { versionComparisons } from './version-comparisons.ts';
 import type { Finding, Workspace } from './workspace.ts';
 
 /** All custom lint rules. Each has a violating fixture in tidy.spec.ts. */
@@ -19,10 +17,8 @@ export const RULES: readonly ((workspace: Workspace) => Iterable<Finding>)[] = [
   names,
   purity,
   ownFolder,
-  versionComparisons,
   deadFiles,
   importCycles,
-  legacyImports,
   docPaths,
   docAnchors,
   packedLinks,

@@ -35,24 +35,6 @@ const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
     rule: 'environment',
     files: { 'libs/raft-node/src/index.ts': 'export const home = process.env.HOME;\n' },
   },
-  ...[
-    'state.clusterVersion >= 7',
-    'state.clusterVersion === 7',
-    'WIDGETS_VERSION > clusterVersion',
-    'known < FEATURE_VERSIONS.samples',
-    'known >= ALERTING_VERSION',
-  ].map((comparison) => ({
-    rule: 'version-comparison',
-    files: { [core]: `export const apply = ${comparison};\n` },
-  })),
-  {
-    rule: 'version-comparison',
-    files: {
-      'libs/internal/state/cluster/README.md': 'Membership.',
-      'libs/internal/state/cluster/package.json': '{ "exports": { ".": "./src/index.ts" } }',
-      'libs/internal/state/cluster/src/index.ts': 'export const isOld = member.version < 8;\n',
-    },
-  },
   {
     rule: 'export-star',
     files: { 'libs/internal/state/partition/src/index.ts': "export * from './apply.ts';\n" },

@@ -1,9 +1,9 @@
 /** Applies `--proxy-file`. Only an agent with that flag loads this module. */
 import { readFileSync } from 'node:fs';
 import { Fault, toFault, type Logger } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
-import { addressOf, openTunnel, parseProxyUrl } from '@ringwatch/scrape/internal/proxy';
-import { tunnelAllChannels } from '@ringwatch/tls/internal/tunnel';
+import { decodeText } from '@ringwatch/kernel/text';
+import { addressOf, openTunnel, parseProxyUrl } from '@ringwatch/scrape';
+import { tunnelAllChannels } from '@ringwatch/tls/grpc';
 
 type Credentials = Parameters<typeof tunnelAllChannels>[0];
 

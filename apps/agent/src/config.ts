@@ -1,8 +1,14 @@
 import { arch, hostname, platform } from 'node:os';
 import { OPTIONAL_SOURCES } from '@ringwatch/host-collector';
 import { checkHostId, checkLabels, DEFAULT_LIMITS } from '@ringwatch/metrics';
-import { commonFields, consulTokenFields, durationMsField, urlsField } from '@ringwatch/service';
-import { configFileFields, hostPortField } from '@ringwatch/service/internal';
+import {
+  commonFields,
+  configFileFields,
+  consulTokenFields,
+  durationMsField,
+  hostPortField,
+  urlsField,
+} from '@ringwatch/service';
 import { z } from 'zod';
 import { scrapeFields } from './scraping/scrape-fields.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '@ringwatch/enrolment/machine';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { systemClock as clock } from '@ringwatch/kernel/system';
-import { readConfigFile } from '@ringwatch/service/internal';
+import { readConfigFile } from '@ringwatch/service';
 import { agentConfig, findLabelProblem } from './config.ts';
 
 const EXIT_CODES: Readonly<Record<string, number>> = { invalid_argument: 64, unavailable: 69 };

@@ -1,5 +1,4 @@
-import { preferMemory, runService, startProcess } from '@ringwatch/service';
-import { governHeaps, readConfigFile } from '@ringwatch/service/internal';
+import { governHeaps, preferMemory, readConfigFile, runService, startProcess } from '@ringwatch/service';
 import type { Agent } from './agent.ts';
 import { agentConfig } from './config.ts';
 import { endProcess } from './end-process.ts';

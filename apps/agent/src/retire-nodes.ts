@@ -1,9 +1,8 @@
 /** Wires `--retire-removed-nodes`. It is loaded on demand, as scraping is. */
 import { BrokerQueries } from '@ringwatch/broker-client';
 import { Fault } from '@ringwatch/kernel';
-import { inCluster, listNodeNames, NodeRetirement } from '@ringwatch/scrape/internal/kubernetes';
-import type { ServiceProcess } from '@ringwatch/service';
-import { discoveryVariables } from '@ringwatch/service/internal';
+import { inCluster, listNodeNames, NodeRetirement } from '@ringwatch/scrape';
+import { discoveryVariables, type ServiceProcess } from '@ringwatch/service';
 import type { AgentOptions } from './agent.ts';
 import { labelsOf, type AgentConfig } from './config.ts';
 

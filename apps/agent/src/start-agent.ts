@@ -7,14 +7,14 @@ import { ServiceAddresses } from '@ringwatch/consul-client';
 import { Fault } from '@ringwatch/kernel';
 import { acquireFileLock, systemClock, systemRandom } from '@ringwatch/kernel/system';
 import {
-  formatHostPort,
   consulLoginOf,
+  formatHostPort,
   HealthServer,
   IN_CONFIGURATION,
   logListening,
+  observeConsul,
   type ServiceProcess,
 } from '@ringwatch/service';
-import { observeConsul } from '@ringwatch/service/internal';
 import { httpsOf, processCertificates } from '@ringwatch/tls';
 import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
 import { Agent } from './agent.ts';

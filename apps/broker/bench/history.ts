@@ -14,8 +14,7 @@ import { preferSpeed } from '@ringwatch/service';
 import { Redis } from 'ioredis';
 import { startRedis, startVictoriaMetrics } from '../../../tools/services/index.mjs';
 import { hourInPrometheus } from './beside-prometheus.ts';
-import { printFleets, summarise } from './fleets.ts';
-import { printLongRange } from './long-range.ts';
+import { summarise } from './summarise.ts';
 
 const HOSTS = 100;
 /** Hosts that are generated and written together. */
@@ -85,10 +84,6 @@ for (const [name, shape] of Object.entries(SHAPES).slice(0, isShort ? 1 : undefi
 const raw = new RedisStore({ url: server.url });
 await untilItAnswers(raw);
 print('raw reports', (await measure(raw, 1)).all, 'bytes/sample', 'packed', all);
-await client.flushall();
-await untilItAnswers(packed);
-await printFleets(packed, end, isShort ? [100] : [1_000, 10_000], print);
-await printLongRange(packed, end, isShort ? 1 : 15, print);
 await Promise.all([packed.close(), raw.close()]);
 client.disconnect();
 await server.stop();

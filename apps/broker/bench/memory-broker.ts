@@ -20,7 +20,7 @@ import { createIngest, unrestrictedReporter } from '@ringwatch/ingest';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { Report } from '@ringwatch/metrics';
-import { FakeTarget, makeLocal } from '@ringwatch/replica/internal/fake';
+import { FakeTarget, makeLocal } from '@ringwatch/replica/fake';
 import { widenWindows } from '@ringwatch/service';
 import { servePushStream } from '../src/ingest/push-stream.ts';
 import { SettingsHolder } from '../src/settings.ts';

@@ -2,7 +2,7 @@ import { HostStatus, type GetMetricsRequest } from '@ringwatch/contracts';
 import type { FakeClock } from '@ringwatch/kernel/fake';
 import { Block, DEFAULT_LIMITS, encodeBlock, packValues, schemaOf } from '@ringwatch/metrics';
 import type { Monitor } from '@ringwatch/query';
-import type { PartitionReplica } from '@ringwatch/replica/internal';
+import type { PartitionReplica } from '@ringwatch/replica';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { batchOf, FakeServices, schema } from './fake-services.ts';
 

@@ -1,26 +1,24 @@
-import { BROKERS_MAX } from '@ringwatch/cluster/internal';
+import { BROKERS_MAX } from '@ringwatch/cluster';
 import { OTLP_LIMITS } from '@ringwatch/otlp';
 import { parseRedisUrl } from '@ringwatch/redis-client';
 import { CHUNK_WINDOW_SECONDS } from '@ringwatch/redis-keyspace';
 import {
-  commonFields,
-  consulTokenFields,
-  durationMsField,
-  parsedField,
-  portField,
-  urlsField,
-} from '@ringwatch/service';
-import {
   advertiseField,
+  commonFields,
   configFileFields,
   configSyncFields,
+  consulTokenFields,
+  durationMsField,
   formerListenFields,
   hostPortField,
+  parsedField,
+  portField,
   S3_CREDENTIAL_SOURCES,
   selfReportFields,
   staleAccessFields,
-} from '@ringwatch/service/internal';
-import { stripBrackets } from '@ringwatch/kernel/internal/address';
+  urlsField,
+} from '@ringwatch/service';
+import { stripBrackets } from '@ringwatch/kernel';
 import { z } from 'zod';
 import { evaluationConfig } from './alerting/evaluation-config.ts';
 import { queryConfig } from './query/query-config.ts';

@@ -8,9 +8,8 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf, type Selection } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
 import { DEFAULT_QUERY_LIMITS, LocalReader, Monitor } from '@ringwatch/query';
-import { EntryCache, type Missing } from '@ringwatch/replica';
-import { SeriesBudget, PartitionReplica } from '@ringwatch/replica/internal';
-import { FakeTarget, MemoryLog } from '@ringwatch/replica/internal/fake';
+import { EntryCache, PartitionReplica, SeriesBudget, type Missing } from '@ringwatch/replica';
+import { FakeTarget, MemoryLog } from '@ringwatch/replica/fake';
 import { HostAdmin } from './query/host-admin.ts';
 import { SettingsHolder } from './settings.ts';
 

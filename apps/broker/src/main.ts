@@ -1,5 +1,4 @@
-import { preferSpeed, runService, startProcess } from '@ringwatch/service';
-import { governHeaps, readConfigFile } from '@ringwatch/service/internal';
+import { governHeaps, preferSpeed, readConfigFile, runService, startProcess } from '@ringwatch/service';
 import { brokerConfig } from './config.ts';
 import { startBroker } from './start-broker.ts';
 

@@ -7,9 +7,8 @@ import {
   type OpenedPartitions,
   type StorageOptions,
 } from '@ringwatch/cluster-node';
-import { parseHostPort } from '@ringwatch/kernel/internal/address';
-import type { ServiceProcess } from '@ringwatch/service';
-import { processNameOf, readMemoryLimit, s3Variables } from '@ringwatch/service/internal';
+import { parseHostPort } from '@ringwatch/kernel';
+import { processNameOf, readMemoryLimit, s3Variables, type ServiceProcess } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { hasOthers, type BrokerConfig } from './config.ts';

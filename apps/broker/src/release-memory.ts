@@ -3,7 +3,7 @@ import { BroadcastChannel } from 'node:worker_threads';
 import type { ReplicaSet } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { QueryThread } from '@ringwatch/query';
-import { releaseMemory, watchShrinking } from '@ringwatch/service/internal';
+import { releaseMemory, watchShrinking } from '@ringwatch/service';
 
 const CHANNEL = 'release the memory of the head';
 /** Estimated sizes in the main thread. */

@@ -1,9 +1,9 @@
 /** The request and response schemas of the HTTP API. The OpenAPI document is generated from them. */
-import { STORE_PHASES } from '@ringwatch/cluster/internal';
+import { STORE_PHASES } from '@ringwatch/cluster';
 import { CAPACITY_LIMITS } from '@ringwatch/cluster-node';
 import { FAULT_CODES } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS, type Limits } from '@ringwatch/metrics';
-import { STORE_KINDS } from '@ringwatch/metrics-store/internal';
+import { STORE_KINDS } from '@ringwatch/metrics-store';
 import { z } from 'zod';
 
 const count = z.number().int().min(0);

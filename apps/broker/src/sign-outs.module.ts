@@ -2,11 +2,15 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { Controller, Module, type DynamicModule } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
-import { SignOuts } from '@ringwatch/access/internal';
+import { SignOuts } from '@ringwatch/access';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
-import type { ServiceProcess } from '@ringwatch/service';
-import { respondToExchange, SignOutExchange, type SignOutMessage } from '@ringwatch/service/internal';
+import {
+  respondToExchange,
+  SignOutExchange,
+  type ServiceProcess,
+  type SignOutMessage,
+} from '@ringwatch/service';
 import { UnaryClients } from '@ringwatch/service/nest';
 import type { ClusterView } from './cluster/cluster-view.ts';
 

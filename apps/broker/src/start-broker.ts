@@ -28,35 +28,32 @@ import { FairIngest, SystemIngest } from '@ringwatch/ingest';
 import { Fault, sleep } from '@ringwatch/kernel';
 import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
 import { LIMITS_CEILING } from '@ringwatch/metrics';
-import { hasRawReports } from '@ringwatch/metrics-store/internal';
+import { hasRawReports } from '@ringwatch/metrics-store';
 import { inspectLegacyFolder, migrationGap, type LegacyFolder, type Migration } from '@ringwatch/migration';
 import { otlpDefinition } from '@ringwatch/otlp';
 import { Receivers } from '@ringwatch/receivers';
 import {
   Clients,
   consulLoginOf,
+  discoveryVariables,
+  externalOf,
   formatHostPort,
   healthOf,
   HealthServer,
-  type Https,
-  type ProcessLogger,
-  TrustedProxies,
-  type ConsulLogin,
-  type ServiceProcess,
-} from '@ringwatch/service';
-import {
   observeConsul,
   processNameOf,
   publishConfigCopy,
   refuseToRun,
   startSelfReports,
-  discoveryVariables,
-  externalOf,
-} from '@ringwatch/service/internal';
+  TrustedProxies,
+  type ConsulLogin,
+  type Https,
+  type ProcessLogger,
+  type ServiceProcess,
+} from '@ringwatch/service';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, type Certificates } from '@ringwatch/tls';
-import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
-import { authorizeMemberSocket } from '@ringwatch/tls/internal/calls';
+import { authorizeMemberSocket, channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
 import { prepareEvaluation } from './alerting/start-evaluation.ts';
 import { BrokerModule } from './broker.module.ts';
 import { enforcesHostLimit, rolesOf, ROUTE_RIGHTS } from './call-access.ts';

@@ -10,7 +10,7 @@ import type {
   ReportTargetsRequest,
 } from '@ringwatch/contracts/internal/targets';
 import type { Clock } from '@ringwatch/kernel';
-import { TargetDirectory } from '@ringwatch/scrape/internal/listing';
+import { TargetDirectory } from '@ringwatch/scrape';
 import type { ServiceProcess } from '@ringwatch/service';
 import { UnaryClients } from '@ringwatch/service/nest';
 import type { ClusterView } from './cluster/cluster-view.ts';

@@ -4,19 +4,20 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
   AccessRules,
+  createTokenRule,
+  DEFAULT_ROLES,
+  formatSessionKeys,
+  formatToken,
   parseToken,
   readAccess,
   readSessionKeys,
   SESSION_KEY_BYTES,
-  formatSessionKeys,
-  formatToken,
   TOKEN_BYTES,
   type AccessDocument,
   type TokenParts,
   type TokenRule,
 } from '@ringwatch/access';
-import { createTokenRule, DEFAULT_ROLES } from '@ringwatch/access/internal';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { EXIT, Failure, type GlobalFlags } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import { table } from './cluster-view.ts';

@@ -1,6 +1,6 @@
 /** Formats the age of the scheduled backups. */
 import type { Cluster } from '@ringwatch/contracts';
-import { describeDuration } from '@ringwatch/kernel/internal/duration';
+import { describeDuration } from '@ringwatch/kernel';
 import { asLines } from '@ringwatch/operator-client';
 import { ago } from './cluster-view.ts';
 

@@ -1,6 +1,6 @@
 import process from 'node:process';
 import type { Backup, ConfigurationFlags, RestoreResult, RestoreTarget, S3Flags } from '@ringwatch/backup';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { EXIT, Failure, plural } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import type { CommandContext } from './command-context.ts';

@@ -2,7 +2,7 @@
 import type { Cluster } from '@ringwatch/contracts';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { formatTime } from '@ringwatch/health';
-import { ALLOWANCE_MS } from '@ringwatch/kernel/internal/guarded-clock';
+import { ALLOWANCE_MS } from '@ringwatch/kernel';
 import { Failure, type BrokerApi } from '@ringwatch/operator-client';
 import { nameOf } from './cluster-view.ts';
 

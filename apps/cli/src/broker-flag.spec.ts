@@ -1,4 +1,4 @@
-import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
+import { DroppingProxy } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
 import { createProgram } from './program.ts';

@@ -1,7 +1,7 @@
 /** `ringwatch check-config`: checks a `prometheus.yml`, a target file or a receivers file. */
 import { toFault } from '@ringwatch/kernel';
 import { asLines, Failure, plural } from '@ringwatch/operator-client';
-import { inspectReceiversFile, isReceiversFile, listHints } from '@ringwatch/receivers/internal';
+import { inspectReceiversFile, isReceiversFile, listHints } from '@ringwatch/receivers';
 import {
   formatFinding,
   inspectTargetFile,
@@ -9,7 +9,7 @@ import {
   suggestSkipping,
   type Discovery,
   type Finding,
-} from '@ringwatch/scrape/internal/prometheus';
+} from '@ringwatch/scrape/prometheus';
 import type { Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
 import { listRuleFiles } from './rules/listed-files.ts';

@@ -1,7 +1,7 @@
 /** The commands that change a cluster's members, placement and version, or recover it. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
-import { parseSize } from '@ringwatch/kernel/internal/text';
+import { parseSize } from '@ringwatch/kernel/text';
 import { EXIT, Failure, logProgress, plural, type BrokerApi } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
 import { nameOf, planText, recoveryText } from './cluster-view.ts';

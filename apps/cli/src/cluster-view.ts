@@ -1,10 +1,9 @@
 /** Formats the state of a cluster as text. The functions are pure. */
-import type { ClusterPlan } from '@ringwatch/cluster';
-import { isReplaced } from '@ringwatch/cluster/internal';
+import { isReplaced, type ClusterPlan } from '@ringwatch/cluster';
 import type { Cluster, ClusterLoad, ClusterMember } from '@ringwatch/contracts';
 import { nameOf as nameOfMember } from '@ringwatch/health';
 import { Failure, tableCell, type Recovery, formatBytes } from '@ringwatch/operator-client';
-import type { Build } from '@ringwatch/service/internal';
+import type { Build } from '@ringwatch/service';
 import { displayWidth } from './display-width.ts';
 
 type Members = readonly ClusterMember[];

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { DeployResult, Inventory } from '@ringwatch/deployment';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { Failure, plural } from '@ringwatch/operator-client';
-import { BUILD } from '@ringwatch/service/internal';
+import { BUILD } from '@ringwatch/service';
 import type { Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
 

@@ -1,7 +1,7 @@
 /** Resolves a broker argument: an id prefix, an address, or a process name such as `broker-2`. */
-import { isReplaced } from '@ringwatch/cluster/internal';
+import { isReplaced } from '@ringwatch/cluster';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
-import { parseHostPort, toCanonicalHost } from '@ringwatch/kernel/internal/address';
+import { parseHostPort, toCanonicalHost } from '@ringwatch/kernel';
 import { Failure, shortId, type BrokerApi } from '@ringwatch/operator-client';
 import { memberOf } from './cluster-view.ts';
 

@@ -10,7 +10,7 @@ import {
   type ProcessEvidence,
   type Severity,
 } from '@ringwatch/health';
-import { isLoopback, isWildcard, parseHostPort } from '@ringwatch/kernel/internal/address';
+import { isLoopback, isWildcard, parseHostPort } from '@ringwatch/kernel';
 import { readLastStart } from '@ringwatch/launcher';
 import { BrokerApi, isThisMachine, type GlobalFlags, type Status } from '@ringwatch/operator-client';
 

@@ -1,7 +1,7 @@
 /** The commands and options of incremental backups. */
 import process from 'node:process';
 import type { BackupSummary, ConfigurationFlags, Pruned, S3Flags, ServerCopy } from '@ringwatch/backup';
-import { parseDuration } from '@ringwatch/kernel/internal/duration';
+import { parseDuration } from '@ringwatch/kernel';
 import {
   asLines,
   BackupRoutes,
@@ -11,7 +11,7 @@ import {
   plural,
   shortId,
 } from '@ringwatch/operator-client';
-import { S3_CREDENTIAL_SOURCES, s3Variables } from '@ringwatch/service/internal';
+import { S3_CREDENTIAL_SOURCES, s3Variables } from '@ringwatch/service';
 import { Option, type Command } from 'commander';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';

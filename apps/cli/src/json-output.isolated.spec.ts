@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { writeRunningRecord, type RunningRecord } from '@ringwatch/launcher';
-import { BUILD } from '@ringwatch/service/internal';
+import { BUILD } from '@ringwatch/service';
 import type { Command } from 'commander';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';

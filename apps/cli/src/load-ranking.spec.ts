@@ -1,4 +1,4 @@
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
 

@@ -1,6 +1,6 @@
 /** Reads and formats the heaviest senders, hosts and queries of a cluster. */
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature } from '@ringwatch/kernel';
 import { asLines, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
 import { table } from './cluster-view.ts';
 

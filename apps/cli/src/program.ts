@@ -9,7 +9,7 @@ import {
   startProgress,
   type GlobalFlags,
 } from '@ringwatch/operator-client';
-import { BUILD, describeBuild, unknownVariableWarnings } from '@ringwatch/service/internal';
+import { BUILD, describeBuild, unknownVariableWarnings } from '@ringwatch/service';
 import { CommanderError, Option, type Command } from 'commander';
 import { addAccessCommands } from './access-commands.ts';
 import { LOCAL_BROKERS, prependBrokers } from './broker-flag.ts';

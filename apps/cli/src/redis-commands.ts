@@ -10,7 +10,7 @@ import {
   type KeyProfile,
   type KeyRef,
 } from '@ringwatch/redis-keyspace';
-import { DAY_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { DAY_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { toFault } from '@ringwatch/kernel';
 import { table } from './cluster-view.ts';
 

@@ -1,7 +1,7 @@
 import process from 'node:process';
 import type { ExportOptions, Imported, ReadOptions } from '@ringwatch/backup';
 import { toFault } from '@ringwatch/kernel';
-import { parseIsoTime } from '@ringwatch/kernel/internal/text';
+import { parseIsoTime } from '@ringwatch/kernel/text';
 import { EXIT, Failure, plural } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import type { CommandContext } from './command-context.ts';

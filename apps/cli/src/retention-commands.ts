@@ -2,7 +2,7 @@
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { asLines, formatBytes, plural, tableCell } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
-import { describeDuration } from '@ringwatch/kernel/internal/duration';
+import { describeDuration } from '@ringwatch/kernel';
 import type { CommandContext } from './command-context.ts';
 import { confirmPreview } from './confirm.ts';
 

@@ -2,7 +2,7 @@
 import { chmodSync, chownSync, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { readAccess, type AccessDocument } from '@ringwatch/access';
 import { acquireFileLock, replaceFile } from '@ringwatch/kernel/system';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { BrokerApi, Failure, type GlobalFlags } from '@ringwatch/operator-client';
 
 export interface RulesStore {

@@ -1,11 +1,10 @@
 /** The commands for the server of `ringwatch start`: `reload` and `service install`. */
 import { realpathSync } from 'node:fs';
-import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
-import { isProcessAlive } from '@ringwatch/kernel/internal/process-identity';
+import { isBlankFile, isProcessAlive } from '@ringwatch/kernel/system';
 import { formatUnit, installUnit, planService, type RunningRecord } from '@ringwatch/launcher';
 import { asLines, EXIT, Failure } from '@ringwatch/operator-client';
 import { checkReceiversFile } from '@ringwatch/receivers';
-import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
+import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/prometheus';
 import type { Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
 import { syncRuleFiles } from './launcher/prometheus-setup.ts';

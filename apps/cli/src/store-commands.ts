@@ -11,7 +11,7 @@ import {
   overloadWarning,
 } from '@ringwatch/operator-client';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
-import { DAY_MS } from '@ringwatch/samples/internal';
+import { DAY_MS } from '@ringwatch/samples';
 import { Option, type Command } from 'commander';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';

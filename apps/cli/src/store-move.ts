@@ -6,13 +6,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { listUnmovedHosts } from '@ringwatch/backup';
 import { compileGlob } from '@ringwatch/kernel';
 import {
+  checkDestination,
   moveHost,
   RedisHistory,
   RedisStore,
+  SourceDeletions,
   type MovedStore,
   type MoveHostOptions,
 } from '@ringwatch/metrics-store';
-import { checkDestination, SourceDeletions } from '@ringwatch/metrics-store/internal';
 import { EXIT, Failure, plural, type BrokerApi, type HostStorage } from '@ringwatch/operator-client';
 import { checkOwnClock } from './broker-clocks.ts';
 import { printWarnings } from './confirm.ts';

@@ -5,8 +5,7 @@
  */
 import { BROKER_SERVICE, BrokerQueries } from '@ringwatch/broker-client';
 import { ServiceAddresses, type EmbeddedConsul } from '@ringwatch/consul-client';
-import { Fault, toFault } from '@ringwatch/kernel';
-import { hasFeature, type ClusterFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { Fault, hasFeature, toFault, type ClusterFeature } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { formatHostPort, type ConsulLogin } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';

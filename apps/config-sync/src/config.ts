@@ -1,13 +1,17 @@
 import { parseBkmonitorRoot } from '@ringwatch/config-store/internal';
 import { parsePrimaryUrl, parseRedisUrl } from '@ringwatch/redis-client';
-import { commonFields, consulTokenFields, parsedField, portField, urlsField } from '@ringwatch/service';
 import {
   advertiseField,
+  commonFields,
   configFileFields,
+  consulTokenFields,
   hostPortField,
+  parsedField,
+  portField,
   selfReportFields,
   staleAccessFields,
-} from '@ringwatch/service/internal';
+  urlsField,
+} from '@ringwatch/service';
 import { z } from 'zod';
 
 /** The configuration of config-sync itself. */

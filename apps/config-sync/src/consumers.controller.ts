@@ -6,7 +6,7 @@ import { ConfigStore } from '@ringwatch/config-store';
 import { consumerSchema, ConsumerTable, type Consumer } from '@ringwatch/config-store/internal';
 import type { ReportVersionsRequest } from '@ringwatch/contracts';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { memberIn } from '@ringwatch/tls';
 import { z } from 'zod';
 

@@ -1,7 +1,7 @@
 /** Converts documents to and from gRPC messages. */
 import { canonicalJson, type StoredDocument, type WriteResult } from '@ringwatch/config-store';
 import type { Document } from '@ringwatch/contracts';
-import { parseJson } from '@ringwatch/kernel/internal/text';
+import { parseJson } from '@ringwatch/kernel/text';
 
 /** The value in a message. @throws {Fault} `invalid_argument`, reason `malformed_json`. */
 export function parseValue(valueJson: string): unknown {

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { Body, Controller, Headers, Param, Query, Res } from '@nestjs/common';
 import { ConfigStore, type StoredDocument, type WriteOptions } from '@ringwatch/config-store';
 import { Clients } from '@ringwatch/service';
-import { Route, validateRequest } from '@ringwatch/service/internal/nest';
+import { Route, validateRequest } from '@ringwatch/service/nest';
 import type { FastifyReply } from 'fastify';
 import { z } from 'zod';
 import { readVersion, rollbackRequest } from './change-requests.ts';

@@ -1,6 +1,6 @@
 /** OpenAPI lists a document route once per family, because each family's values have their own schema. */
 import { ALL_FAMILIES, familySchema, type Family } from '@ringwatch/config-store';
-import type { DeclaredRoute, OperationVariant } from '@ringwatch/service/internal/nest';
+import type { DeclaredRoute, OperationVariant } from '@ringwatch/service/nest';
 import type { z } from 'zod';
 import { storedDocument } from './rest-schemas.ts';
 

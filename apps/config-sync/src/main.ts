@@ -1,5 +1,4 @@
-import { preferMemory, runService, startProcess } from '@ringwatch/service';
-import { readConfigFile } from '@ringwatch/service/internal';
+import { preferMemory, readConfigFile, runService, startProcess } from '@ringwatch/service';
 import { configSyncConfig } from './config.ts';
 import { startConfigSync } from './start-config-sync.ts';
 

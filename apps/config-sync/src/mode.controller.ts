@@ -3,7 +3,7 @@ import { Body, Controller, Headers } from '@nestjs/common';
 import { ConfigStore, type ModeRecord } from '@ringwatch/config-store';
 import { Fault } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { z } from 'zod';
 import { modeAnswer, modeRequest } from './rest-schemas.ts';
 

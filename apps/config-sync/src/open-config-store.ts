@@ -5,7 +5,7 @@ import { RecoverySources } from '@ringwatch/config-store/internal';
 import { checkDashboard } from '@ringwatch/dashboards/schema';
 import type { Logger } from '@ringwatch/kernel';
 import { parseSelector } from '@ringwatch/promql';
-import { refusePartMatchers } from '@ringwatch/samples/internal';
+import { refusePartMatchers } from '@ringwatch/samples';
 import type { ConsulLogin } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
 import { ClusterVersion } from './cluster-version.ts';

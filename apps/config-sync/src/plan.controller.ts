@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { Body, Controller, Headers } from '@nestjs/common';
 import { ConfigStore } from '@ringwatch/config-store';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { z } from 'zod';
 import { applyRequest, planRequest, readVersion } from './change-requests.ts';
 import { withVersionText } from './document-answer.ts';

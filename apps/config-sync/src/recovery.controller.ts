@@ -9,7 +9,7 @@ import {
   type RefillSources,
 } from '@ringwatch/config-store/internal';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { z } from 'zod';
 
 const epochRequest = z.strictObject({ after: z.number().int().min(1).max(REQUESTED_EPOCH_MAX) });

@@ -1,7 +1,7 @@
 import { CONFIG_SYNC_SERVICE, configSyncMeta } from '@ringwatch/config-store/internal';
 import type { EmbeddedConsul } from '@ringwatch/consul-client';
 import { ServiceRegistry } from '@ringwatch/consul-client/internal';
-import { parseHostPort } from '@ringwatch/kernel/internal/address';
+import { parseHostPort } from '@ringwatch/kernel';
 import { reachableAddress, type ServiceProcess } from '@ringwatch/service';
 import type { RunningApp } from '@ringwatch/service/nest';
 import type { ConfigSyncConfig } from './config.ts';

@@ -1,8 +1,7 @@
 import { planBrokerDiscovery, SelfReportClient } from '@ringwatch/broker-client/internal';
 import { ServiceAddresses } from '@ringwatch/consul-client';
 import { systemClock } from '@ringwatch/kernel/system';
-import type { ConsulLogin, ServiceProcess } from '@ringwatch/service';
-import { startSelfReports } from '@ringwatch/service/internal';
+import { startSelfReports, type ConsulLogin, type ServiceProcess } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import type { ConfigSyncConfig } from './config.ts';

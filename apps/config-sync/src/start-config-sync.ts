@@ -6,11 +6,12 @@ import {
   Clients,
   consulLoginOf,
   IN_CONFIGURATION,
+  observeConsul,
+  publishConfigCopy,
   registrationOf,
   TrustedProxies,
   type ServiceProcess,
 } from '@ringwatch/service';
-import { observeConsul, publishConfigCopy } from '@ringwatch/service/internal';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, type Role } from '@ringwatch/tls';
 import { guardedGrpc } from '@ringwatch/tls/grpc';

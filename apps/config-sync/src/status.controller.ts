@@ -1,6 +1,6 @@
 import { Controller } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
-import { OPENAPI_ROUTE, Route, routesOfApp } from '@ringwatch/service/internal/nest';
+import { OPENAPI_ROUTE, Route, routesOfApp } from '@ringwatch/service/nest';
 import { ConfigStatus } from './config-status.ts';
 import { openApiDocument } from './openapi.ts';
 import { statusAnswer } from './rest-schemas.ts';

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DatagramReceiver } from '@ringwatch/live/internal';
+import { DatagramReceiver } from '@ringwatch/live';
 import type { BrowserContext, Page } from 'playwright-core';
 import { quicChildOf } from '../src/quic-child.ts';
 import { UdpRelay } from '../src/udp-relay.ts';

@@ -1,7 +1,7 @@
 /** The C++ kernels against their TypeScript oracle: decoding and evaluation in one thread, without I/O. */
 import { encodeChunk, openChunk, parseSeriesKey, type Report } from '@ringwatch/metrics';
 import { evaluate, parse, type Labels, type SeriesSource } from '@ringwatch/promql';
-import { ChunkTable } from '@ringwatch/top-k/internal';
+import { ChunkTable } from '@ringwatch/top-k';
 import type { QueryData } from './query-data.ts';
 
 const HOSTS = 50;

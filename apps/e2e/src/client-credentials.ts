@@ -3,7 +3,7 @@ import { createSecureContext, type ConnectionOptions } from 'node:tls';
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { systemClock } from '@ringwatch/kernel/system';
 import { CERTIFICATE_FILES, Certificates, clientOptions } from '@ringwatch/tls';
-import { channelCredentials, guestCredentials } from '@ringwatch/tls/grpc';
+import { channelCredentials, tokenCredentials as credentialsWithToken } from '@ringwatch/tls/grpc';
 
 /**
  * The environment variable with the certificate directory that a test's programs use to connect to brokers.
@@ -31,5 +31,9 @@ export function clientTlsOptions(): ConnectionOptions {
 export function tokenCredentials(): ChannelCredentials | undefined {
   const [folder, tokenFile] = [process.env[CLIENT_CERTIFICATES], process.env[CLIENT_TOKEN_FILE]];
   if (folder === undefined || tokenFile === undefined) return undefined;
-  return guestCredentials({ tokenFile, authority: join(folder, CERTIFICATE_FILES.ca), clock: systemClock });
+  return credentialsWithToken({
+    tokenFile,
+    authority: join(folder, CERTIFICATE_FILES.ca),
+    clock: systemClock,
+  });
 }

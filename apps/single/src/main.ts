@@ -1,8 +1,7 @@
 import { agentConfig, endProcess, startAgent, type Agent } from '@ringwatch/agent/internal';
 import { brokerConfig, startBroker } from '@ringwatch/broker/internal';
 import { configSyncConfig, startConfigSync } from '@ringwatch/config-sync/internal';
-import { preferSpeed } from '@ringwatch/service';
-import { governHeaps, SharedProcess, takeHostedApps } from '@ringwatch/service/internal';
+import { governHeaps, preferSpeed, SharedProcess, takeHostedApps } from '@ringwatch/service';
 import { gatewayConfig, openGateway } from '@ringwatch/visualization-gateway/internal';
 
 preferSpeed();

@@ -1,8 +1,7 @@
 import { status, type ServiceError } from '@grpc/grpc-js';
 import type { Connect } from '@ringwatch/broker-client';
-import type { Metrics } from '@ringwatch/service';
-import { publishConnection } from '@ringwatch/service/internal';
-import type { ReportFeed } from '@ringwatch/live/internal';
+import { publishConnection, type Metrics } from '@ringwatch/service';
+import type { ReportFeed } from '@ringwatch/live';
 
 /** Exports the state of the gateway's subscription, and the errors of its subscription and its queries. */
 export class BrokerConnectionMetrics {

@@ -1,13 +1,16 @@
 import { parseRedisUrl } from '@ringwatch/redis-client';
-import { commonFields, consulTokenFields, parsedField, urlsField } from '@ringwatch/service';
 import {
   advertiseField,
+  commonFields,
   configFileFields,
+  consulTokenFields,
   hostPortField,
+  parsedField,
   selfReportFields,
   staleAccessFields,
-} from '@ringwatch/service/internal';
-import { REPLAY_BYTES_MAX } from '@ringwatch/live/internal';
+  urlsField,
+} from '@ringwatch/service';
+import { REPLAY_BYTES_MAX } from '@ringwatch/live';
 import { z } from 'zod';
 import { alertsConfig } from './alerts/alerts-config.ts';
 import { configurationConfig } from './configuration/configuration-config.ts';

@@ -3,9 +3,9 @@ import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Connect } from '@ringwatch/broker-client';
 import { QUERY_METHOD } from '@ringwatch/contracts/internal/query-method';
-import { parseHostPort, type HostPort } from '@ringwatch/kernel/internal/address';
+import { parseHostPort, type HostPort } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { FramedClient } from '@ringwatch/service/internal/nest';
+import { FramedClient } from '@ringwatch/service/nest';
 import { clientOptions, type Certificates } from '@ringwatch/tls';
 
 export function preferFramed(connectGrpc: Connect, certificates: Certificates | undefined): Connect {

@@ -1,8 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { WebSocketGateway, type OnGatewayConnection } from '@nestjs/websockets';
-import { FRAME_SIZE_MAX } from '@ringwatch/live';
-import type { Viewer } from '@ringwatch/live/internal';
+import { FRAME_SIZE_MAX, type Viewer } from '@ringwatch/live';
 import { FleetViews } from '@ringwatch/query-frontend';
 import type { RawData, WebSocket } from 'ws';
 import * as ws from 'ws';

@@ -5,7 +5,7 @@ import type { LoadRanking } from '@ringwatch/contracts/internal/load';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { brokerFault } from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
-import { LOAD_ROUTE, selectLoadView } from '@ringwatch/service/internal/nest';
+import { LOAD_ROUTE, selectLoadView } from '@ringwatch/service/nest';
 import { Route } from './route.ts';
 
 /** The cluster's heaviest senders, hosts and queries, within the client's rights. */

@@ -8,7 +8,7 @@ import { BrokerQueries, BROKERS_DEFAULT } from '@ringwatch/broker-client';
 import { planBrokerDiscovery, SelfReportClient } from '@ringwatch/broker-client/internal';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { ServiceAddresses } from '@ringwatch/consul-client';
-import { RESERVE_FRACTION } from '@ringwatch/kernel/internal/shares';
+import { RESERVE_FRACTION } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { jsonText, type LiveFeature } from '@ringwatch/live';
 import {
@@ -21,21 +21,19 @@ import {
   StatusApi,
 } from '@ringwatch/query-frontend';
 import {
+  BUILD,
   Clients,
   consulLoginOf,
-  registrationOf,
-  publishLimitUses,
-  TrustedProxies,
-  type ServiceProcess,
-} from '@ringwatch/service';
-import {
-  BUILD,
   observeConsul,
   processNameOf,
   publishCacheUsage,
   publishConfigCopy,
+  publishLimitUses,
+  registrationOf,
   startSelfReports,
-} from '@ringwatch/service/internal';
+  TrustedProxies,
+  type ServiceProcess,
+} from '@ringwatch/service';
 import {
   bootstrap,
   CONNECTIONS_MAX,

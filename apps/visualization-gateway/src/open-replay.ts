@@ -1,5 +1,5 @@
 import type { Clock } from '@ringwatch/kernel';
-import { ReplayBuffer, type LiveViewOptions } from '@ringwatch/live/internal';
+import { ReplayBuffer, type LiveViewOptions } from '@ringwatch/live';
 import type { Metrics } from '@ringwatch/service';
 
 /** Creates the replay buffer that all views share, and publishes the metrics of resuming subscriptions. */

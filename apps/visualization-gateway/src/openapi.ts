@@ -1,5 +1,5 @@
 import { problem } from '@ringwatch/query-frontend/response-schemas';
-import { openApiPaths, type DeclaredRoute } from '@ringwatch/service/internal/nest';
+import { openApiPaths, type DeclaredRoute } from '@ringwatch/service/nest';
 import { createDocument } from 'zod-openapi';
 
 /** Builds the OpenAPI 3.1 document from the route declarations. */

@@ -1,6 +1,6 @@
 import { assert } from '@ringwatch/kernel';
 import { checkQuery, typedKind, type Batchable, type TypedQuery } from '@ringwatch/query-frontend';
-import { Route as ServiceRoute, type RouteDeclaration } from '@ringwatch/service/internal/nest';
+import { Route as ServiceRoute, type RouteDeclaration } from '@ringwatch/service/nest';
 import type { z } from 'zod';
 
 type GatewayRoute<Query extends z.ZodObject> = RouteDeclaration & {

@@ -2,7 +2,7 @@
 import type { HostScope } from '@ringwatch/access';
 import { subscribe, type SubscribeOptions } from '@ringwatch/broker-client';
 import type { SampleFilter } from '@ringwatch/contracts';
-import { SampleSlots, type SampleRequest, type SampleSource } from '@ringwatch/live/internal';
+import { SampleSlots, type SampleRequest, type SampleSource } from '@ringwatch/live';
 import { brokerTrouble } from '@ringwatch/query-frontend';
 import type { Metrics } from '@ringwatch/service';
 

@@ -3,7 +3,7 @@ import { Controller, Headers } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { FleetViews } from '@ringwatch/query-frontend';
 import { statusResponse } from '@ringwatch/query-frontend/response-schemas';
-import { OPENAPI_ROUTE, routesOfApp } from '@ringwatch/service/internal/nest';
+import { OPENAPI_ROUTE, routesOfApp } from '@ringwatch/service/nest';
 import type { z } from 'zod';
 import { GatewayStatus } from './gateway-status.ts';
 import { Admission } from './live-adapter.ts';

@@ -1,6 +1,5 @@
 import { Fault, toFault } from '@ringwatch/kernel';
-import { CLOSE_GOING_AWAY, CLOSE_POLICY, CLOSE_TRY_AGAIN } from '@ringwatch/live';
-import type { LiveHub, Viewer } from '@ringwatch/live/internal';
+import { CLOSE_GOING_AWAY, CLOSE_POLICY, CLOSE_TRY_AGAIN, type LiveHub, type Viewer } from '@ringwatch/live';
 import type { FleetViews } from '@ringwatch/query-frontend';
 import { RIGHTS_CHANGED } from '@ringwatch/service';
 import type { Admission, ViewerRequest } from './live-adapter.ts';

@@ -23,7 +23,7 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Completeness, Missing } from '@ringwatch/contracts';
 import { checkInteger, Fault, type Clock, type Random } from '@ringwatch/kernel';
-import { causeOfGap } from '@ringwatch/metrics/internal';
+import { causeOfGap } from '@ringwatch/metrics';
 import { Breaker, type BreakerState } from './breaker.ts';
 import {
   BROKER_SILENT,

@@ -29,7 +29,7 @@ import type {
 } from '@ringwatch/contracts';
 import { checkInteger, Fault, type Clock, type Random } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
-import { causeOfGap } from '@ringwatch/metrics/internal';
+import { causeOfGap } from '@ringwatch/metrics';
 import { batchRpc, type BatchedRequest, type BatchedResult } from './batch-query.ts';
 import type { BreakerState } from './breaker.ts';
 import { unary } from './broker-link.ts';

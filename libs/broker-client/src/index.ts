@@ -36,4 +36,3 @@ export {
 } from './channel.ts';
 export { faultCodeOf, faultOfGrpc } from './grpc-fault.ts';
 export { describeMissing } from './describe-missing.ts';
-export type { HostsWanted } from './legacy/deprecated.ts';

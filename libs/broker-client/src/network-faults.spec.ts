@@ -18,8 +18,7 @@ import {
   type BatchAck,
   type GetLeadersReply,
 } from '@ringwatch/contracts';
-import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
-import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
+import { DroppingProxy, FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
 import { orderBrokers } from './channel.ts';

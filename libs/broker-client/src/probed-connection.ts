@@ -1,6 +1,5 @@
 /** One query connection to a broker, with the evidence that it works. */
-import type { Clock } from '@ringwatch/kernel';
-import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
+import { StallDetector, type Clock } from '@ringwatch/kernel';
 import { isTransportError } from './grpc-fault.ts';
 import type { CallObserver, MonitorConnection, MonitorMethod } from './monitor-connection.ts';
 import { PROBE_TIMEOUT_MS } from './silence-probe.ts';

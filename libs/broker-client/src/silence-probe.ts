@@ -4,8 +4,7 @@
  * The wait before a probe grows with the recent latency. A probe costs a broker more than a report, and a new
  * connection far more, so a fleet that probed a busy broker would keep it overloaded.
  */
-import type { Clock } from '@ringwatch/kernel';
-import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
+import { StallDetector, type Clock } from '@ringwatch/kernel';
 
 const PROBE_AFTER_MS = 1_000;
 /** As long as gRPC's keepalive waits for the response to a ping. */

@@ -14,8 +14,7 @@ import {
   type StreamMetricsRequest,
 } from '@ringwatch/contracts';
 import { Fault, randomBelow, sleep, startWatchdog, type Clock, type Random } from '@ringwatch/kernel';
-import { reportsOfResponse, type Report } from '@ringwatch/metrics';
-import { causeOfGap } from '@ringwatch/metrics/internal';
+import { causeOfGap, reportsOfResponse, type Report } from '@ringwatch/metrics';
 import type { BreakerState } from './breaker.ts';
 import { BROKER_SILENT, cancelledFault } from './broker-link.ts';
 import { brokersIn, CHANNEL_OPTIONS, retryDelayMs, type BrokerList } from './channel.ts';

@@ -176,7 +176,7 @@ export class ConfigReader {
   }
 
   /**
-   * @internal The documents in force that the source of truth lacked in its latest listing. A reader that
+   * The documents in force that the source of truth lacked in its latest listing. A reader that
    * stands by has outdated listings, so this requires `alwaysDual`.
    */
   get lostDocuments(): readonly ConfigDocument[] {

@@ -239,7 +239,7 @@ export class ConfigStore {
     return this.#reader;
   }
 
-  /** @internal See {@link ConfigReader.lostDocuments}. */
+  /** See {@link ConfigReader.lostDocuments}. */
   get lostDocuments(): readonly ConfigDocument[] {
     return this.#reader.lostDocuments;
   }

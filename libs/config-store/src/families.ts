@@ -3,8 +3,7 @@
  * mistake, so it is rejected rather than ignored.
  */
 import { readAccess } from '@ringwatch/access';
-import { Fault, toFault } from '@ringwatch/kernel';
-import { parseDuration } from '@ringwatch/kernel/internal/duration';
+import { Fault, parseDuration, toFault } from '@ringwatch/kernel';
 import { DIGITS_MAX, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { z } from 'zod';
 import { bucket } from './bucket-schema.ts';

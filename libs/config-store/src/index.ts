@@ -54,4 +54,3 @@ export { MemoryCopy, type CopyListener, type CopyState, type ConfigCopy } from '
 export { CONFIG_PREFIX, BOOTSTRAP_KEY, META_KEY, type ConfigDocument } from './document.ts';
 export { canonicalJson, hashOf, type JsonValue } from './canonical-json.ts';
 export type { Source } from './document-table.ts';
-export { Authority, type FastCopy, troubleOf, someOf, FOUNDING_KEY } from './legacy/deprecated.ts';

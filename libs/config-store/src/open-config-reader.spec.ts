@@ -34,22 +34,3 @@ test('with its sources unreachable it starts from the snapshot in its folder, an
   expect(reader.get('brokers', 'settings')).toMatchObject({ value: { intervalMs: 500 }, source: 'snapshot' });
   await reader.close();
 });
-
-test('the deprecated consulUrl is followed', async () => {
-  const kv = await EmbeddedConsul.open();
-  const server = await serveConsul(kv);
-  const store = new ConfigStore({ kv });
-  await store.start();
-  await store.put('brokers', 'settings', { intervalMs: 500 });
-  const reader = await openConfigReader({
-    consulUrl: server.url,
-    folder: await freshFolder(),
-    logger: silentLogger,
-  });
-  await vi.waitFor(
-    () => expect(reader.get('brokers', 'settings').value).toEqual({ intervalMs: 500 }),
-    10_000,
-  );
-  await Promise.all([reader.close(), store.close()]);
-  await server.close();
-});

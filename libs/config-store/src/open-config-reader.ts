@@ -9,8 +9,6 @@ import { RedisCopy } from './redis-copy.ts';
 export interface OpenConfigReaderOptions {
   /** Consul, or a config-sync with the embedded store. If absent, it is not followed. */
   readonly consul?: ConsulOptions | undefined;
-  /** @deprecated Use `consul: { url }`, which takes precedence. */
-  readonly consulUrl?: string | undefined;
   /** The Redis that holds the copy. If absent, it is not followed. */
   readonly redisUrl?: string | undefined;
   /** The families to follow. Default: ringwatch's own, which excludes the query families. */
@@ -25,8 +23,7 @@ export interface OpenConfigReaderOptions {
  * once any source has been read, or after 5 s. An unavailable source never causes a rejection.
  */
 export async function openConfigReader(options: OpenConfigReaderOptions): Promise<ConfigReader> {
-  const { consulUrl, redisUrl, folder, families, logger = silentLogger } = options;
-  const consul = options.consul ?? (consulUrl === undefined ? undefined : { url: consulUrl });
+  const { consul, redisUrl, folder, families, logger = silentLogger } = options;
   for (const family of families ?? []) checkFamily(family); // Before any connection is opened.
   await mkdir(folder, { recursive: true });
   const kv = consul === undefined ? undefined : new ConsulKv(consul);

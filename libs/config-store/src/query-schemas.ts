@@ -1,5 +1,5 @@
 /** The schemas of `query-storages` and `query-routes`, the families that other services read. */
-import { stripBrackets } from '@ringwatch/kernel/internal/address';
+import { stripBrackets } from '@ringwatch/kernel';
 import { z } from 'zod';
 
 const PORT_MAX = 65_535;

@@ -49,12 +49,3 @@ export {
 export { OPERATIONS_MAX } from './kv/kv-operations.ts';
 export { CONSUL_PATH, handleConsulRequest } from './embedded/consul-http.ts';
 export type { ConsulRequest, ConsulResponse } from './embedded/request.ts';
-export {
-  EmbeddedKv,
-  handleKvRequest,
-  KV_PATH,
-  type ConsulKvOptions,
-  type EmbeddedKvOptions,
-  type KvRequest,
-  type KvResponse,
-} from './legacy/deprecated.ts';

@@ -1,7 +1,7 @@
 /** The observable state of a client. `nextPhase` defines the transitions, and this file adds the timing. */
 import type { Clock, Fault } from '@ringwatch/kernel';
 import type { ConnectionEvent, Phase, SamplesFrame, ServerFrame, SourceStatus } from '@ringwatch/live';
-import { nextPhase, STALE_AFTER_INTERVALS } from '@ringwatch/live/internal/client';
+import { nextPhase, STALE_AFTER_INTERVALS } from '@ringwatch/live/client';
 import type { Subscription } from './subscription.ts';
 
 export type Transport = 'websocket' | 'webtransport';

@@ -10,7 +10,7 @@
  */
 import { backoffMs, type Fault } from '@ringwatch/kernel';
 import type { ServerFrame } from '@ringwatch/live';
-import { RECONNECT_BASE_MS, RECONNECT_MAX_MS } from '@ringwatch/live/internal/client';
+import { RECONNECT_BASE_MS, RECONNECT_MAX_MS } from '@ringwatch/live/client';
 import type { StateTracker } from './connection-state.ts';
 import { GatewaySearch, type Welcome } from './gateway-search.ts';
 import type { Link, LinkEvents } from './link.ts';

@@ -6,7 +6,7 @@
  * 3. `position` is set only while a resume from it would cause neither a gap nor a duplicate.
  */
 import type { Position, ServerFrame, WireHost, WireReport } from '@ringwatch/live';
-import { SchemaBook } from '@ringwatch/live/internal/client';
+import { SchemaBook } from '@ringwatch/live/client';
 import { DeliveredReports, REMEMBERED_REPORTS } from './delivered-reports.ts';
 import type { LiveEvent, ReceivedReport } from './live-event.ts';
 

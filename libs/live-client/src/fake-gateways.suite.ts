@@ -1,6 +1,7 @@
 /** A client on a fake clock, whose connections a test drives frame by frame. */
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import {
+  DatagramSender,
   encodeFrame,
   parseClientFrame,
   type ClientFrame,
@@ -9,7 +10,6 @@ import {
   type SourceStatus,
   type SubscribeFrame,
 } from '@ringwatch/live';
-import { DatagramSender } from '@ringwatch/live/internal';
 import {
   LiveClient,
   type Filters,

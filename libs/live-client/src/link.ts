@@ -1,7 +1,7 @@
 /** One connection to one gateway, over either transport, with its liveness check. */
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import type { ClientFrame, ServerFrame } from '@ringwatch/live';
-import { CLOSE_POLICY } from '@ringwatch/live/internal/client';
+import { CLOSE_POLICY } from '@ringwatch/live/client';
 import type { Transport } from './connection-state.ts';
 
 /** An idle link is pinged at this interval. */

@@ -1,6 +1,6 @@
 import { toFault } from '@ringwatch/kernel';
 import type { ClientFrame, ServerFrame } from '@ringwatch/live';
-import { DatagramReceiver } from '@ringwatch/live/internal/client';
+import { DatagramReceiver } from '@ringwatch/live/client';
 import { Link, type LinkEvents } from './link.ts';
 import type { Settings } from './options.ts';
 import type { OpenSession, SessionTarget } from './ports.ts';

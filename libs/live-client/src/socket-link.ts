@@ -1,5 +1,5 @@
 import type { ClientFrame } from '@ringwatch/live';
-import { encodeFrame, parseServerFrame } from '@ringwatch/live/internal/client';
+import { encodeFrame, parseServerFrame } from '@ringwatch/live/client';
 import { Link, type LinkEvents } from './link.ts';
 import type { Settings } from './options.ts';
 import type { OpenSocket } from './ports.ts';

@@ -1,6 +1,6 @@
 /** Keeps the gateway's subscriptions equal to the client's, within the gateway's rate limit. */
 import { Fault, TokenBucket, type Clock } from '@ringwatch/kernel';
-import { SUBSCRIBES_BURST, SUBSCRIBES_PER_SECOND, SUBSCRIPTIONS_MAX } from '@ringwatch/live/internal/client';
+import { SUBSCRIBES_BURST, SUBSCRIBES_PER_SECOND, SUBSCRIPTIONS_MAX } from '@ringwatch/live/client';
 import type { Link } from './link.ts';
 import type { Subscription } from './subscription.ts';
 

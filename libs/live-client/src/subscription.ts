@@ -1,6 +1,6 @@
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { HostFilter, MetricFilter, SubscribeFrame } from '@ringwatch/live';
-import { encodeFrame, parseOwnFrame } from '@ringwatch/live/internal/client';
+import { encodeFrame, parseOwnFrame } from '@ringwatch/live/client';
 import type { Decoder } from './event-decoder.ts';
 import type { LiveEvent } from './live-event.ts';
 

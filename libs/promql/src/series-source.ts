@@ -1,5 +1,5 @@
 /** The storage interface of the evaluator. */
-import type { Table } from '@ringwatch/top-k/internal';
+import type { Table } from '@ringwatch/top-k';
 import type { Histogram } from './histogram/histogram.ts';
 import type { Matcher } from './matcher.ts';
 

@@ -1,7 +1,7 @@
 /** Numbers, durations and strings in the notation of Prometheus. */
-import { UNITS } from '@ringwatch/kernel/internal/duration';
+import { UNITS } from '@ringwatch/kernel';
 
-export { parseDuration } from '@ringwatch/kernel/internal/duration';
+export { parseDuration } from '@ringwatch/kernel';
 
 const FLOAT = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 const SURROGATE = /[\ud800-\udfff]/;

@@ -7,7 +7,6 @@ export {
   REPORT_FIELDS,
   type KeyKind,
   type KeyRef,
-  type RollupResolution,
   type SummaryPart,
 } from './key-ref.ts';
 export {
@@ -66,22 +65,6 @@ export type { Script, ScriptCall } from './script.ts';
 export { decodeName, encodeName } from './name.ts';
 export { formatSeconds, parseSeconds, SECONDS_MAX } from './seconds.ts';
 export { SLOT_COUNT, slotOf } from './slot.ts';
-export {
-  FORGET_HOST,
-  forgetHostCall,
-  FORGET_CHUNKS,
-  forgetChunksCall,
-  FORGET_CONFIG,
-  forgetConfigCall,
-  MEND_INDEX,
-  mendIndexCall,
-  ADVANCE_WATERMARK,
-  advanceWatermarkCall,
-  trimBelow,
-  ttlMsOf,
-  type Watermark,
-  type WriteOutcome,
-} from './legacy/deprecated.ts';
 export {
   readWritePages,
   WRITE_PAGES,

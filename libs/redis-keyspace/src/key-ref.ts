@@ -111,6 +111,3 @@ export const HOST_FIELDS = {
 
 /** Maximum length of a configuration family's change stream. */
 export const CONFIG_STREAM_LENGTH_MAX = 1_000;
-
-/** @deprecated Only hourly rollups exist. */
-export type RollupResolution = '1m' | '1h';

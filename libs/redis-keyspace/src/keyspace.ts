@@ -7,7 +7,7 @@
  * 3. Under `tagged`, all keys of a host share a slot, as the scripts require.
  */
 import { assert, Fault } from '@ringwatch/kernel';
-import { BEACONS, type KeyRef, type RollupResolution, type SummaryPart } from './key-ref.ts';
+import { BEACONS, type KeyRef, type SummaryPart } from './key-ref.ts';
 import { decodeName, encodeName } from './name.ts';
 import { formatSeconds, parseSeconds, utcDay } from './seconds.ts';
 import { evenTags } from './slot.ts';
@@ -118,13 +118,9 @@ export class Keyspace {
     return `${this.#prefix}monitor:rollup-days:${this.#host(hostId)}`;
   }
 
-  /** @deprecated Pass only the host id: only hourly rollups exist. */
-  rollup(resolution: RollupResolution, hostId: string): string;
   /** `monitor:aggregation:1h:{host}` */
-  rollup(hostId: string): string;
-  rollup(first: string, second?: string): string {
-    const [resolution, hostId] = typeof second === 'string' ? [first, second] : ['1h', first];
-    return `${this.#prefix}monitor:aggregation:${resolution}:${this.#host(hostId)}`;
+  rollup(hostId: string): string {
+    return `${this.#prefix}monitor:aggregation:1h:${this.#host(hostId)}`;
   }
 
   /** `monitor:summary:{partition}:{windowStart}:{part}` */

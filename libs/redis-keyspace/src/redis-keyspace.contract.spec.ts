@@ -1,6 +1,4 @@
 import {
-  ADVANCE_WATERMARK,
-  advanceWatermarkCall,
   FENCE_CONFIG,
   fenceConfigCall,
   DELETE_HOST,
@@ -44,13 +42,6 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
       ),
     );
   const report = (timestamp: number, data = `{"at":${timestamp}}`) => ({ timestamp, data, codec: 'json' });
-
-  test('the deprecated watermark script never moves the index of a cluster back', async () => {
-    const advance = (index: number, cluster = 'a'): Promise<unknown> =>
-      call(ADVANCE_WATERMARK, advanceWatermarkCall(keys, 0, { index, term: 1, cluster, run: 'r' }));
-    expect([await advance(5), await advance(4), await advance(2, 'b')]).toEqual([1, 0, 1]);
-    expect(await redis.hgetall(keys.watermark(0))).toEqual({ index: '2', term: '1', cluster: 'b', run: 'r' });
-  });
 
   test('write-reports stores data with a lifetime, index and metadata in one call', async () => {
     const outcomes = await write({

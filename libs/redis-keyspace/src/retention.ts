@@ -5,7 +5,7 @@
  * Lifetimes are computed from the settings, so a changed retention applies to the next write without a
  * migration.
  */
-import type { KeyKind, RollupResolution } from './key-ref.ts';
+import type { KeyKind } from './key-ref.ts';
 
 const DAY_MS = 86_400_000;
 /** Hourly rollups are kept for a year and a month. */
@@ -71,14 +71,7 @@ export function chunkWindowStart(seconds: number, windowSeconds = CHUNK_WINDOW_S
   return Math.floor(seconds / windowSeconds) * windowSeconds;
 }
 
-/**
- * Start of the UTC day (`1m`) or the UTC month (`1h`) that contains `seconds`.
- * @deprecated Pass only the time: hourly rollups are grouped by day.
- */
-export function rollupPeriodStart(resolution: RollupResolution, seconds: number): number;
 /** Start of the UTC day whose hourly rollups share one hash field, Unix seconds. */
-export function rollupPeriodStart(seconds: number): number;
-export function rollupPeriodStart(first: number | RollupResolution, seconds = 0): number {
-  const day = Math.floor((typeof first === 'number' ? first : seconds) / 86_400) * 86_400;
-  return first === '1h' ? new Date(day * 1_000).setUTCDate(1) / 1_000 : day;
+export function rollupPeriodStart(seconds: number): number {
+  return Math.floor(seconds / 86_400) * 86_400;
 }

@@ -1,8 +1,7 @@
 /** Loads scraping on demand, so that an agent without targets does not pay for it in memory. */
 import { sleep, toFault } from '@ringwatch/kernel';
-import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
-import type { ServiceProcess } from '@ringwatch/service';
-import { enableCompilers, governHeaps } from '@ringwatch/service/internal';
+import { isBlankFile } from '@ringwatch/kernel/system';
+import { enableCompilers, governHeaps, type ServiceProcess } from '@ringwatch/service';
 import type { AgentConfig } from '../config.ts';
 import { needsScraping } from './scrape-fields.ts';
 import type { Scraping, ScrapingOptions } from './scraping.ts';

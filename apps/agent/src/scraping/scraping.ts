@@ -9,6 +9,7 @@ import { SampleBuffer, SampleShipper } from '@ringwatch/shipping';
 import {
   discoverConsul,
   discoverFiles,
+  fileChecksOf,
   fileTargetsOf,
   NodeExporterWatch,
   reportScrapeStatus,
@@ -17,12 +18,12 @@ import {
   ScrapeLoad,
   Scraper,
   targetOfUrl,
+  type Discovery,
+  type Scrape,
+  type TargetDefaults,
 } from '@ringwatch/scrape';
-import type { Discovery, Scrape, TargetDefaults } from '@ringwatch/scrape';
-import { fileChecksOf } from '@ringwatch/scrape/internal/checks';
-import type { ConfigReloader } from '@ringwatch/scrape/internal/prometheus';
-import type { Metrics, Readiness } from '@ringwatch/service';
-import { discoveryVariables } from '@ringwatch/service/internal';
+import type { ConfigReloader } from '@ringwatch/scrape/prometheus';
+import { discoveryVariables, type Metrics, type Readiness } from '@ringwatch/service';
 import type { AgentConfig } from '../config.ts';
 import { sampleFolderOf, scrapesConsul } from './scrape-fields.ts';
 
@@ -118,7 +119,7 @@ export class Scraping {
   /** Loads the file, and reloads it on SIGHUP. */
   async #follow(file: string, skipsUnsupportedJobs: boolean, clock: Clock): Promise<void> {
     // Loaded on demand, because it brings a YAML parser and a regular expression engine.
-    const prometheus = await import('@ringwatch/scrape/internal/prometheus');
+    const prometheus = await import('@ringwatch/scrape/prometheus');
     const reloader = new prometheus.ConfigReloader({
       file,
       skipsUnsupportedJobs,

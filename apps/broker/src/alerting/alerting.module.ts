@@ -1,7 +1,6 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ClusterTests, GatewayTests, LeaderClient, PeerQueries, RuleListing } from '@ringwatch/alerting-node';
-import { Notifier } from '@ringwatch/alerting';
-import { SilenceAdmin } from '@ringwatch/alerting/internal';
+import { Notifier, SilenceAdmin } from '@ringwatch/alerting';
 import { NotificationsController } from './notifications.controller.ts';
 import { ReceiverTestsController } from './receiver-tests.controller.ts';
 import { RulesController } from './rules.controller.ts';

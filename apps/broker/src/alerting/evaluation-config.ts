@@ -1,6 +1,5 @@
 import { DEFAULT_ALERTS_MAX } from '@ringwatch/alerting';
-import { durationMsField } from '@ringwatch/service';
-import { notificationConfig } from '@ringwatch/service/internal';
+import { durationMsField, notificationConfig } from '@ringwatch/service';
 import { z } from 'zod';
 
 /** The broker's flags for rule evaluation and notifications. */

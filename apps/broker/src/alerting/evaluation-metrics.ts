@@ -1,6 +1,5 @@
 import type { PeerQueries } from '@ringwatch/alerting-node';
-import type { RuleEvaluator } from '@ringwatch/alerting';
-import { countFailingRules } from '@ringwatch/alerting/internal';
+import { countFailingRules, type RuleEvaluator } from '@ringwatch/alerting';
 import type { ServiceProcess } from '@ringwatch/service';
 
 export function publishEvaluation(

@@ -2,7 +2,7 @@ import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js';
 import { Controller, Inject, UseGuards } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 import { ClusterTests, GatewayTests, LeaderClient } from '@ringwatch/alerting-node';
-import type { ProcessTest } from '@ringwatch/alerting/internal';
+import type { ProcessTest } from '@ringwatch/alerting';
 import { ControlGroup } from '@ringwatch/cluster-node';
 import type { TestReceiversReply, TestReceiversRequest } from '@ringwatch/contracts';
 import { Lifecycle } from '@ringwatch/service';

@@ -9,25 +9,26 @@ import {
   RuleListing,
   ruleWriteOf,
 } from '@ringwatch/alerting-node';
-import { Notifier, RuleEvaluator, type AlertLog, type RunRuleQuery } from '@ringwatch/alerting';
 import {
   AlertRoutes,
+  Notifier,
   ReceiverTester,
+  RuleEvaluator,
   SilenceAdmin,
   SilenceIndex,
+  type AlertLog,
   type DeliveryLog,
   type EvaluatorOptions,
   type RuleQuery,
-} from '@ringwatch/alerting/internal';
+  type RunRuleQuery,
+} from '@ringwatch/alerting';
 import type { ControlGroup, PeerChannels, ProgressMonitor, WriteAvailability } from '@ringwatch/cluster-node';
 import type { ConfigReader } from '@ringwatch/config-store';
 import type { FairIngest } from '@ringwatch/ingest';
-import type { Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature, type Clock } from '@ringwatch/kernel';
 import { systemRandom as random } from '@ringwatch/kernel/system';
 import type { Receivers } from '@ringwatch/receivers';
-import type { ServiceProcess } from '@ringwatch/service';
-import { externalOf, publishNotifier } from '@ringwatch/service/internal';
+import { externalOf, publishNotifier, type ServiceProcess } from '@ringwatch/service';
 import type { ReadPath } from '../query/read-path.ts';
 import type { SettingsHolder } from '../settings.ts';
 import type { AlertingParts } from './alerting.module.ts';

@@ -1,9 +1,8 @@
 import { Body, Controller, Inject, Query } from '@nestjs/common';
 import { ClusterRollups, partOf, ReplicaSet, ReportRefills } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
-import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
-import { rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics/internal';
-import { Route } from '@ringwatch/service/internal/nest';
+import { checkHostId, LIMITS_CEILING, rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics';
+import { Route } from '@ringwatch/service/nest';
 import type { z } from 'zod';
 import {
   backupAnswer,

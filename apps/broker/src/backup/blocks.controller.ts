@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { Body, Controller, Headers, Inject, Param, Query } from '@nestjs/common';
 import { BlockExport, BlockRestore, BlockUploads, ReplicaSet } from '@ringwatch/cluster-node';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { z } from 'zod';
 import { BinaryBody } from '../ingest/binary-body.ts';
 import {

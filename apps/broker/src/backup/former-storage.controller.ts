@@ -1,6 +1,6 @@
 import { Controller, Param } from '@nestjs/common';
 import { FormerStorage } from '@ringwatch/cluster-node';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { z } from 'zod';
 import { adoptionResponse, partitionParams } from './block-schemas.ts';
 

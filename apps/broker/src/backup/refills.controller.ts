@@ -4,7 +4,7 @@ import { ReportRefills } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import { RetentionHistory } from '@ringwatch/query';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { z } from 'zod';
 import { BinaryBody } from '../ingest/binary-body.ts';
 import { partitionParams } from './block-schemas.ts';

@@ -3,7 +3,7 @@ import { Body, Controller, Headers } from '@nestjs/common';
 import { PATTERNS_MAX } from '@ringwatch/access';
 import { SilenceBackup } from '@ringwatch/alerting-node';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { z } from 'zod';
 
 const silence = z.strictObject({

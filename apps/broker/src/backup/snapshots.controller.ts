@@ -1,6 +1,6 @@
 import { Controller, Inject, Param, Req } from '@nestjs/common';
 import { Snapshots } from '@ringwatch/cluster-node';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyRequest } from 'fastify';
 import { checkLocal } from '../check-local.ts';
 import { snapshotAnswer, type SnapshotAnswer } from '../rest-schemas.ts';

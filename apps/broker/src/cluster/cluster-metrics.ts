@@ -1,8 +1,7 @@
 import type { ControlGroup, OtherBrokers, Peers } from '@ringwatch/cluster-node';
-import { isReplaced, SLOW_RESOURCES } from '@ringwatch/cluster/internal';
+import { isReplaced, SLOW_RESOURCES } from '@ringwatch/cluster';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
-import type { Check, Metrics, Readiness } from '@ringwatch/service';
-import { publishConnection } from '@ringwatch/service/internal';
+import { publishConnection, type Check, type Metrics, type Readiness } from '@ringwatch/service';
 import type { ClusterView } from './cluster-view.ts';
 
 /** Clock skew matters because hosts set report timestamps, while brokers expire data by their own clocks. */

@@ -1,4 +1,4 @@
-import type { ClusterMember as Known } from '@ringwatch/cluster';
+import { memberNameOf, type ClusterMember as Known } from '@ringwatch/cluster';
 import {
   ROLLBACK_PROBLEM,
   type BackupAges,
@@ -6,7 +6,6 @@ import {
   type OpenedPartitions,
   type Membership,
 } from '@ringwatch/cluster-node';
-import { memberNameOf } from '@ringwatch/cluster/internal';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
 import type { DeletedHost } from '@ringwatch/partition';
 import { checkReachable, readPartitionStatus } from '@ringwatch/query';

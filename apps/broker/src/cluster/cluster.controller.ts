@@ -11,7 +11,7 @@ import { ClusterLoads, ControlGroup, sizePlan, type SizedPlan } from '@ringwatch
 import type { Cluster } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { z } from 'zod';
 import { changesAnswer, clusterAnswer, planAnswer } from '../rest-schemas.ts';
 import { clusterQuery, joinQuery, leaveQuery, weightPath } from './cluster-schemas.ts';

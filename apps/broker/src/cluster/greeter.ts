@@ -15,8 +15,7 @@ import {
   type GreetingRequest,
   type Proposal,
 } from '@ringwatch/cluster-node';
-import { Fault, silentLogger, type Logger } from '@ringwatch/kernel';
-import { parseHostPort } from '@ringwatch/kernel/internal/address';
+import { Fault, parseHostPort, silentLogger, type Logger } from '@ringwatch/kernel';
 import { clientOptions, memberIn, type Certificates } from '@ringwatch/tls';
 import { firstValueFrom, timeout } from 'rxjs';
 import { BROKERS, GREET, MESSAGE_CHARS_MAX, PROPOSE, type ProposalAnswer } from './greeting-wire.ts';

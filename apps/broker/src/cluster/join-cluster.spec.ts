@@ -2,7 +2,7 @@ import { mkdtempSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Founding, Greeting } from '@ringwatch/cluster';
+import type { InitialCluster, Greeting } from '@ringwatch/cluster';
 import {
   numberOf,
   saveClusterFile,
@@ -11,8 +11,7 @@ import {
   type Proposal,
 } from '@ringwatch/cluster-node';
 import { profileOf } from '@ringwatch/cluster/fake';
-import { MemoryLogger } from '@ringwatch/kernel/fake';
-import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
+import { DroppingProxy, MemoryLogger } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { afterEach, expect, test } from 'vitest';
 import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
@@ -34,12 +33,16 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-function foundingOf(clusterId: string, ...ids: string[]): Founding {
+function foundingOf(clusterId: string, ...ids: string[]): InitialCluster {
   return { clusterId, partitions: 1, members: ids.map((id) => profileOf(id)), replicas: [ids] };
 }
 
 /** Opens the folder of broker `a`, which belongs to `founding`. */
-async function openAs(founding: Founding, peers: readonly number[], clusterPort = 0): Promise<Membership> {
+async function openAs(
+  founding: InitialCluster,
+  peers: readonly number[],
+  clusterPort = 0,
+): Promise<Membership> {
   const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));
   await saveClusterFile(dataDir, { version: 1, brokerId: 'a', founding });
   const addresses = peers.map((port) => `127.0.0.1:${port}`);
@@ -55,7 +58,7 @@ async function openAs(founding: Founding, peers: readonly number[], clusterPort 
  */
 async function answerAs(
   id: string,
-  founding: Founding,
+  founding: InitialCluster,
   numbers = new Map<string, number>(),
   host = '127.0.0.1',
 ): Promise<number> {

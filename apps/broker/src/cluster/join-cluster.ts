@@ -1,7 +1,7 @@
 /** Connects membership to the broker's flags, its certificates and the cluster port. */
 import { CLUSTER_VERSION, type MemberProfile } from '@ringwatch/cluster';
 import { openMembership, type Membership, type MembershipOptions } from '@ringwatch/cluster-node';
-import { isWildcard } from '@ringwatch/kernel/internal/address';
+import { isWildcard } from '@ringwatch/kernel';
 import type { LegacyFolder } from '@ringwatch/migration';
 import { formatHostPort, reachableAddress } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';

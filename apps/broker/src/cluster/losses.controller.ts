@@ -1,9 +1,9 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers, Query } from '@nestjs/common';
 import { ClusterLosses } from '@ringwatch/cluster-node';
-import { LOSS_CAUSES } from '@ringwatch/cluster/internal';
+import { LOSS_CAUSES } from '@ringwatch/cluster';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { z } from 'zod';
 
 const acceptQuery = z.object({

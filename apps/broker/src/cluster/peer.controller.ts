@@ -20,7 +20,7 @@ import type {
 } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { SchemaTable } from '@ringwatch/metrics';
-import type { RetireHost } from '@ringwatch/partition/internal';
+import type { RetireHost } from '@ringwatch/partition';
 import { Lifecycle } from '@ringwatch/service';
 import { serveInOrder } from '../ingest/push-stream.ts';
 

@@ -3,7 +3,7 @@ import { GrpcMethod } from '@nestjs/microservices';
 import { Recovery } from '@ringwatch/cluster-node';
 import type { InspectGroupsReply, InspectGroupsRequest, RecoverGroupRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyRequest } from 'fastify';
 import { checkLocal } from '../check-local.ts';
 import { recoveryAnswer, recoveryQuery, type RecoveryAnswer } from '../rest-schemas.ts';

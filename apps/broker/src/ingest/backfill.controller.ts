@@ -1,7 +1,7 @@
 import { Body, Controller, Req } from '@nestjs/common';
 import { FairIngest } from '@ringwatch/ingest';
 import { decodeSampleBatch } from '@ringwatch/samples';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { BinaryBody } from './binary-body.ts';

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers, Query } from '@nestjs/common';
 import { HaPairs, PAIR_PROBLEMS } from '@ringwatch/ingest';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { z } from 'zod';
 
 const timeMs = (description: string) =>

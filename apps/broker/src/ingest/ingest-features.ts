@@ -1,6 +1,6 @@
 import type { ControlGroup } from '@ringwatch/cluster-node';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import type { HistogramLimits } from '@ringwatch/samples/internal';
+import { hasFeature } from '@ringwatch/kernel';
+import type { HistogramLimits } from '@ringwatch/samples';
 import type { SettingsHolder } from '../settings.ts';
 
 /** The kinds of data that the cluster stores. Read it for each request, because `finalise` changes it. */

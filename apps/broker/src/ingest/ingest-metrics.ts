@@ -1,6 +1,5 @@
 import type { IngestResult } from '@ringwatch/ingest';
-import type { Metrics } from '@ringwatch/service';
-import { durationHistogram } from '@ringwatch/service/internal';
+import { durationHistogram, type Metrics } from '@ringwatch/service';
 import type { Counter } from 'prom-client';
 
 const OUTCOMES = ['accepted', 'duplicate', 'late', 'refused'];

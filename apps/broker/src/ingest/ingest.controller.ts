@@ -16,7 +16,7 @@ import type {
 } from '@ringwatch/contracts';
 import { CommitTick, FairIngest, renameForeignHosts, toItemFault } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
-import { BatchDecoder } from '@ringwatch/samples/internal';
+import { BatchDecoder } from '@ringwatch/samples';
 import { Lifecycle } from '@ringwatch/service';
 import { Reporters } from './reporters.ts';
 import { servePushStream } from './push-stream.ts';

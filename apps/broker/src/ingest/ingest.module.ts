@@ -16,12 +16,11 @@ import {
   type IngestPartitions,
   type WriteMeter,
 } from '@ringwatch/ingest';
-import type { Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { OtlpReceiver } from '@ringwatch/otlp/internal';
+import { hasFeature, type Clock } from '@ringwatch/kernel';
+import { OtlpReceiver } from '@ringwatch/otlp';
 import { targetLabels } from '@ringwatch/query';
 import { WriteDecoder } from '@ringwatch/remote-write';
-import { BatchDecoder } from '@ringwatch/samples/internal';
+import { BatchDecoder } from '@ringwatch/samples';
 import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
 import type { ReadPath } from '../query/read-path.ts';
 import type { SettingsHolder } from '../settings.ts';

@@ -9,7 +9,7 @@ import { gunzip } from 'node:zlib';
 import type { NestFastifyApplication } from '@nestjs/platform-fastify';
 import { SURPLUS_FACTOR, surplusFault } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
-import { decodeText, parseJson, parseJsonLines, type JsonLimits } from '@ringwatch/kernel/internal/text';
+import { decodeText, parseJson, parseJsonLines, type JsonLimits } from '@ringwatch/kernel/text';
 import { LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import type { FastifyRequest } from 'fastify';
 import { useBinaryBodies } from './binary-body.ts';

@@ -1,9 +1,8 @@
 /** Connects the OTLP receiver to the broker's settings and to its read path. */
 import type { ControlGroup } from '@ringwatch/cluster-node';
 import { QueryRequest } from '@ringwatch/contracts';
-import { Fault, type Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { OtlpReceiver, type SeriesRange } from '@ringwatch/otlp/internal';
+import { Fault, hasFeature, type Clock } from '@ringwatch/kernel';
+import { OtlpReceiver, type SeriesRange } from '@ringwatch/otlp';
 import type { QueryThread } from '@ringwatch/query';
 import type { SampleLine } from '@ringwatch/samples';
 import type { SettingsHolder } from '../settings.ts';

@@ -6,12 +6,12 @@ import {
   encodingOf,
   METRICS_SERVICE,
   OTLP_LIMITS,
+  OtlpReceiver,
   withRefusalFields,
   type ExportRequest,
   type ExportResponse,
 } from '@ringwatch/otlp';
-import { OtlpReceiver } from '@ringwatch/otlp/internal';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { BinaryBody } from './binary-body.ts';

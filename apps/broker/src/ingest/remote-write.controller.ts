@@ -7,7 +7,7 @@ import {
   writeVersionOf,
   writtenHeaders,
 } from '@ringwatch/remote-write';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { BinaryBody } from './binary-body.ts';
 import { IngestFeatures } from './ingest-features.ts';

@@ -1,6 +1,6 @@
 import { Body, Controller, Req } from '@nestjs/common';
 import { FairIngest, type IngestResult } from '@ringwatch/ingest';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyRequest } from 'fastify';
 import { Reporters } from './reporters.ts';
 import { report, reportsAnswer, reportsBody, type ReportsAnswer } from '../rest-schemas.ts';

@@ -1,7 +1,7 @@
 /** Exports the series budget, and the senders that use it or lose data. */
 import type { INestApplication } from '@nestjs/common';
 import { RecentDrops, senderNameOf, shortenLabel, type HaPairs } from '@ringwatch/ingest';
-import type { SeriesBudget } from '@ringwatch/replica/internal';
+import type { SeriesBudget } from '@ringwatch/replica';
 import type { Metrics } from '@ringwatch/service';
 import type { FastifyInstance } from 'fastify';
 import type { Reporters } from './reporters.ts';

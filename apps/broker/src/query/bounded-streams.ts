@@ -7,8 +7,7 @@
  */
 import { constants, type Http2Stream } from 'node:http2';
 import type { ServerWritableStream } from '@grpc/grpc-js';
-import { assert, Fault, startWatchdog, type Clock } from '@ringwatch/kernel';
-import { SharedSlots } from '@ringwatch/kernel/internal/shares';
+import { assert, Fault, SharedSlots, startWatchdog, type Clock } from '@ringwatch/kernel';
 import { Observable } from 'rxjs';
 import { cancellationOf } from './server-stream.ts';
 

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers, Param, Req } from '@nestjs/common';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyRequest } from 'fastify';
 import { Reporters } from '../ingest/reporters.ts';
 import {

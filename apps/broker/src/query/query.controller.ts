@@ -9,7 +9,7 @@ import {
   type ReadRequest,
 } from '@ringwatch/contracts';
 import { queryEvents, resultEvents, servePeerRead } from '@ringwatch/query';
-import { FRAMED } from '@ringwatch/service/internal/nest';
+import { FRAMED } from '@ringwatch/service/nest';
 import type { Observable } from 'rxjs';
 import { MemberGuard } from '../cluster/member-guard.ts';
 import { Reporters } from '../ingest/reporters.ts';

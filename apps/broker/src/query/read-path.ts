@@ -31,8 +31,7 @@ import {
   type SubscriptionSource,
 } from '@ringwatch/query';
 import type { SealedHistory } from '@ringwatch/sealing';
-import type { ServiceProcess } from '@ringwatch/service';
-import { durationHistogram, publishCacheUsage } from '@ringwatch/service/internal';
+import { durationHistogram, publishCacheUsage, type ServiceProcess } from '@ringwatch/service';
 import { openRelays } from './open-relays.ts';
 import { queryLimitsOf, type QueryConfig } from './query-config.ts';
 

@@ -1,6 +1,5 @@
 /** Warns of a host retention that deletes history before the history's own retention ends. */
-import type { Logger } from '@ringwatch/kernel';
-import { describeDuration } from '@ringwatch/kernel/internal/duration';
+import { describeDuration, type Logger } from '@ringwatch/kernel';
 import type { SettingsHolder } from '../settings.ts';
 
 /** Returns undefined unless some route keeps history for longer than `hostRetentionMs`. */

@@ -4,7 +4,7 @@ import { GrpcMethod } from '@nestjs/microservices';
 import { RetentionAdmin } from '@ringwatch/cluster-node';
 import type { ForwardRetentionReply, ForwardRetentionRequest } from '@ringwatch/contracts';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { z } from 'zod';
 
 const rule = z.object({

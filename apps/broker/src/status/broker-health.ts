@@ -1,12 +1,10 @@
 /** Collects this broker's evidence for the health checks. */
 import type { OpenedPartitions } from '@ringwatch/cluster-node';
 import { publishChecks, withoutCredentials, type Backend } from '@ringwatch/health';
-import { sleep } from '@ringwatch/kernel';
-import type { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
+import { sleep, type GuardedClock } from '@ringwatch/kernel';
 import { systemClock as clock } from '@ringwatch/kernel/system';
 import { MAIN_CLUSTER } from '@ringwatch/partition';
-import type { ServiceProcess } from '@ringwatch/service';
-import { parseFormerListen, readConnection } from '@ringwatch/service/internal';
+import { parseFormerListen, readConnection, type ServiceProcess } from '@ringwatch/service';
 import type { BrokerConfig } from '../config.ts';
 import type { ConfigSyncContact } from '../report-versions.ts';
 import type { StatusAnswer } from '../rest-schemas.ts';

@@ -1,4 +1,4 @@
-import { listSystemProblems, listSystemWarnings } from '@ringwatch/alerting/internal';
+import { listSystemProblems, listSystemWarnings } from '@ringwatch/alerting';
 import type { ControlState } from '@ringwatch/cluster';
 import {
   Capacity,
@@ -9,12 +9,15 @@ import {
   type WriteAvailability,
 } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
-import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
-import { estimateRetention, type EffectiveRetention } from '@ringwatch/metrics-store/internal';
+import {
+  EmbeddedStore,
+  estimateRetention,
+  type EffectiveRetention,
+  type MetricsStore,
+} from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER, packedTierOf, statusOf } from '@ringwatch/partition';
-import type { PartitionReplica } from '@ringwatch/replica/internal';
-import type { Check, Metrics, Readiness } from '@ringwatch/service';
-import { BUILD } from '@ringwatch/service/internal';
+import type { PartitionReplica } from '@ringwatch/replica';
+import { BUILD, type Check, type Metrics, type Readiness } from '@ringwatch/service';
 import type { StatusAnswer } from '../rest-schemas.ts';
 import type { BrokerHealth } from './broker-health.ts';
 import type { SettingsHolder } from '../settings.ts';

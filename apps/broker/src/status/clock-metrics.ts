@@ -1,4 +1,4 @@
-import type { ClockHold, GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
+import type { ClockHold, GuardedClock } from '@ringwatch/kernel';
 import type { Metrics } from '@ringwatch/service';
 
 /** Exports the hold on deletion. All gauges are 0 without a hold. */

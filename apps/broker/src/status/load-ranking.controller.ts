@@ -4,7 +4,7 @@ import { GrpcMethod } from '@nestjs/microservices';
 import { LoadCounter, LoadRanker } from '@ringwatch/cluster-node';
 import type { CountLoadRequest, LoadCounts, LoadRanking, LoadView } from '@ringwatch/contracts/internal/load';
 import { Clients } from '@ringwatch/service';
-import { LOAD_ROUTE, Route, selectLoadView } from '@ringwatch/service/internal/nest';
+import { LOAD_ROUTE, Route, selectLoadView } from '@ringwatch/service/nest';
 
 /** Serves the ranking of senders, hosts and queries to operators, gateways and other brokers. */
 @Controller('api/v1')

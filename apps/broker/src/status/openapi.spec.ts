@@ -1,4 +1,4 @@
-import { routesOfControllers } from '@ringwatch/service/internal/nest';
+import { routesOfControllers } from '@ringwatch/service/nest';
 import 'reflect-metadata';
 import { DEFAULT_LIMITS, JsonReportDecoder, SchemaTable } from '@ringwatch/metrics';
 import { Fault } from '@ringwatch/kernel';

@@ -1,4 +1,4 @@
-import { openApiPaths, type DeclaredRoute } from '@ringwatch/service/internal/nest';
+import { openApiPaths, type DeclaredRoute } from '@ringwatch/service/nest';
 import { createDocument } from 'zod-openapi';
 import { problem } from '../rest-schemas.ts';
 

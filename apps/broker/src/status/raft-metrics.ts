@@ -1,8 +1,7 @@
 import type { ReplicaSet } from '@ringwatch/cluster-node';
 import type { RaftThread, ThreadGroup, ThreadStats, ThreadStatus } from '@ringwatch/raft-node';
 import { NO_SYNCS } from '@ringwatch/raft-node/internal';
-import type { Metrics } from '@ringwatch/service';
-import { publishDurations } from '@ringwatch/service/internal';
+import { publishDurations, type Metrics } from '@ringwatch/service';
 import { samplePeriodically, type SamplingContext } from './sample-periodically.ts';
 
 export interface RaftParts {

@@ -1,5 +1,4 @@
-import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import { alignedDelayMs, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 
 const SAMPLE_EVERY_MS = 5_000;
 

@@ -3,7 +3,7 @@ import { Controller, Headers } from '@nestjs/common';
 import { ConfigReader } from '@ringwatch/config-store';
 import { describeSaved, savedSourceSchema, type SavedSource } from '@ringwatch/config-store/internal';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 
 /** Serves this process's copy of the configuration to `ringwatch config refill`. */
 @Controller('api/v1/saved-configuration')

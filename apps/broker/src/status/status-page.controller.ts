@@ -1,6 +1,6 @@
 import { Controller, Header, Inject } from '@nestjs/common';
 import { Readiness } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { ClusterView } from '../cluster/cluster-view.ts';
 import { statusPage } from './status-page.ts';
 

@@ -1,6 +1,6 @@
 import { Controller } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
-import { OPENAPI_ROUTE, Route, routesOfApp } from '@ringwatch/service/internal/nest';
+import { OPENAPI_ROUTE, Route, routesOfApp } from '@ringwatch/service/nest';
 import { BrokerStatus } from './broker-status.ts';
 import { statusAnswer, type StatusAnswer } from '../rest-schemas.ts';
 

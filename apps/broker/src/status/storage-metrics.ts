@@ -1,11 +1,9 @@
 import { statfs } from 'node:fs/promises';
 import { toFault } from '@ringwatch/kernel';
-import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
-import type { StorageClusters } from '@ringwatch/metrics-store/internal';
+import { EmbeddedStore, type MetricsStore, type StorageClusters } from '@ringwatch/metrics-store';
 import type { ServerInfo } from '@ringwatch/redis-client';
-import type { Target } from '@ringwatch/replica/internal';
-import type { Metrics } from '@ringwatch/service';
-import { durationHistogram, publishConnection } from '@ringwatch/service/internal';
+import type { Target } from '@ringwatch/replica';
+import { durationHistogram, publishConnection, type Metrics } from '@ringwatch/service';
 import type { BrokerConfig } from '../config.ts';
 import { samplePeriodically, type SamplingContext } from './sample-periodically.ts';
 

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers, Query } from '@nestjs/common';
 import { StoreMove } from '@ringwatch/cluster-node';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import { z } from 'zod';
 
 const primary = z.object({

@@ -1,6 +1,6 @@
 /** Values to complete where the parser declares no choices, because an action or a server validates them. */
 import { ALL_FAMILIES } from '@ringwatch/config-store';
-import { DEFAULT_ROLES } from '@ringwatch/access/internal';
+import { DEFAULT_ROLES } from '@ringwatch/access';
 import { MEASURES } from '@ringwatch/host-measures';
 import { SERVICES_MODES } from '@ringwatch/launcher';
 

@@ -1,6 +1,6 @@
 /** Formats the difference that a write makes, field by field. An omitted field appears with its default. */
 import { isFields, parseFieldPath, readField, type FieldPath } from '@ringwatch/config-store/internal';
-import { jsonDiff } from '@ringwatch/kernel/internal/text';
+import { jsonDiff } from '@ringwatch/kernel/text';
 import { idOf, plural, type DocumentId } from '@ringwatch/operator-client';
 import { formatDuration } from '@ringwatch/promql/internal/notation';
 import { implicitDocument, withDefaults, type DefaultSources } from './document-defaults.ts';

@@ -1,6 +1,6 @@
 /** The text output of `ringwatch config`. Reasons, authors and error details are untrusted text. */
 import { abbreviateList } from '@ringwatch/config-store';
-import { jsonDiff } from '@ringwatch/kernel/internal/text';
+import { jsonDiff } from '@ringwatch/kernel/text';
 import {
   asLines,
   tableCell,

@@ -1,12 +1,12 @@
 /** The values that apply where a document omits a field, or does not exist. */
 import {
-  builtInRulesEvery,
   BUILT_IN_RULES,
+  builtInRule,
+  builtInRulesEvery,
   documentOf,
   ruleOf,
   type RuleDocument,
 } from '@ringwatch/alerting';
-import { builtInRule } from '@ringwatch/alerting/internal';
 import { SETTINGS_KEY, type BrokerSettings } from '@ringwatch/config-store';
 import {
   DEFAULT_LAYOUT,
@@ -15,7 +15,7 @@ import {
   withDefaultSettings,
 } from '@ringwatch/config-store/internal';
 import { Failure, type ConfigApi, type DocumentId, type Status } from '@ringwatch/operator-client';
-import { DEFAULT_HISTOGRAM_LIMITS, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { DEFAULT_HISTOGRAM_LIMITS, ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 
 /** The sources of defaults outside a document. The defaults of an unknown source are left out. */
 export interface DefaultSources {

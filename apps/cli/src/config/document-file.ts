@@ -1,7 +1,7 @@
 /** The text of one configuration document: strict JSON or YAML 1.2 as input, and sorted JSON as output. */
 import { canonicalJson } from '@ringwatch/config-store';
 import { Fault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { Failure } from '@ringwatch/operator-client';
 import { parseYamlValues } from '@ringwatch/yaml-tree';
 

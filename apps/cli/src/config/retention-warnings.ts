@@ -1,8 +1,8 @@
 /** Warns of configuration changes that shorten a retention, also by omitting it. */
-import { describeDuration } from '@ringwatch/kernel/internal/duration';
+import { describeDuration } from '@ringwatch/kernel';
 import { Failure, idOf, type ConfigApi, type DocumentId } from '@ringwatch/operator-client';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
-import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { printWarnings } from '../confirm.ts';
 
 const SETTINGS = 'brokers/settings';

@@ -1,6 +1,6 @@
 /** Connects `ringwatch import prometheus` to the source, the brokers and the terminal. */
 import { systemClock as clock } from '@ringwatch/kernel/system';
-import { rollupRecordToJson } from '@ringwatch/metrics/internal';
+import { rollupRecordToJson } from '@ringwatch/metrics';
 import {
   BackupRoutes,
   EXIT,
@@ -23,7 +23,7 @@ import {
   type PairMember,
 } from '@ringwatch/prometheus-import';
 import { parseDuration } from '@ringwatch/promql';
-import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { ImportCheckpoint } from './import-checkpoint.ts';
 import { findPairMember, LiveSeries } from './live-series.ts';
 

@@ -8,7 +8,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { toFault } from '@ringwatch/kernel';
-import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
+import { isBlankFile } from '@ringwatch/kernel/system';
 import {
   announce,
   awaitLeaders,
@@ -42,12 +42,7 @@ import {
 } from '@ringwatch/launcher';
 import { EXIT } from '@ringwatch/operator-client';
 import { checkReceiversFile } from '@ringwatch/receivers';
-import {
-  describeBuild,
-  readMemoryLimit,
-  releaseMemory,
-  unknownVariableWarnings,
-} from '@ringwatch/service/internal';
+import { describeBuild, readMemoryLimit, releaseMemory, unknownVariableWarnings } from '@ringwatch/service';
 import { readSkipVariable } from '../skip-variable.ts';
 import { shareProcess } from './single-plan.ts';
 

@@ -1,7 +1,7 @@
 /** Applies the rules of `--prometheus-config`. The apps read its jobs and Alertmanagers themselves. */
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { type StartOptions } from '@ringwatch/launcher';
 import { asLines, type GlobalFlags } from '@ringwatch/operator-client';
 import {
@@ -9,7 +9,7 @@ import {
   externalLabelsOf,
   formatFinding,
   loadPrometheusConfig,
-} from '@ringwatch/scrape/internal/prometheus';
+} from '@ringwatch/scrape/prometheus';
 import { readValidFiles, syncRules } from '../rules/import-rules.ts';
 import { listRuleFiles } from '../rules/listed-files.ts';
 import { listMatcherWarnings } from '../rules/outdated-matchers.ts';

@@ -1,6 +1,6 @@
 /** `start --single`: which apps share a process. */
 import { FIRST_LOG_FD, type PlannedApp } from '@ringwatch/launcher';
-import { HOSTED_APPS_VARIABLE, type HostedApp } from '@ringwatch/service/internal';
+import { HOSTED_APPS_VARIABLE, type HostedApp } from '@ringwatch/service';
 
 /** An agent has targets if one of these variables is set. */
 const TARGET_VARIABLES = /^RINGWATCH_(PROMETHEUS_CONFIG|SCRAPE(_FILE|_CONSUL_(SERVICE|TAG|NODE))?)$/;

@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
-import { checkDestination } from '@ringwatch/metrics-store/internal';
+import { checkDestination } from '@ringwatch/metrics-store';
 import { EXIT, Failure, formatBar, logProgress, plural, type BrokerApi } from '@ringwatch/operator-client';
 import { printWarnings } from '../confirm.ts';
 import { OutageWait } from './outage-wait.ts';

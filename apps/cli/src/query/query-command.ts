@@ -1,5 +1,5 @@
 /** `ringwatch query`: evaluates PromQL through a gateway's Prometheus API. */
-import { resultCsvLines, type QueryData } from '@ringwatch/kernel/internal/text';
+import { resultCsvLines, type QueryData } from '@ringwatch/kernel/text';
 import { pipeline } from 'node:stream/promises';
 import { dataForOutput, Failure, type BrokerApi } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';

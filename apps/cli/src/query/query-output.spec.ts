@@ -1,4 +1,4 @@
-import { resultCsvLines, type QueryData } from '@ringwatch/kernel/internal/text';
+import { resultCsvLines, type QueryData } from '@ringwatch/kernel/text';
 import { expect, test } from 'vitest';
 import { tableText } from './query-output.ts';
 

@@ -7,7 +7,7 @@ import {
   resultHeader,
   seriesOfResult,
   type QueryData,
-} from '@ringwatch/kernel/internal/text';
+} from '@ringwatch/kernel/text';
 import { tableCell } from '@ringwatch/operator-client';
 import { table } from '../cluster-view.ts';
 

@@ -1,7 +1,7 @@
 /** `ringwatch silence`: adds, lists and expires silences through a gateway. */
-import { HOST_LABEL, LabelFilter, withHostLabel } from '@ringwatch/alerting/internal';
+import { HOST_LABEL, LabelFilter, withHostLabel } from '@ringwatch/alerting';
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
-import { parseTime } from '@ringwatch/kernel/internal/text';
+import { parseTime } from '@ringwatch/kernel/text';
 import { EXIT, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
 import { parseDuration } from '@ringwatch/promql';
 import { Option, type Command } from 'commander';

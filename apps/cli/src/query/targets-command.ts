@@ -1,7 +1,7 @@
 /** `ringwatch targets`: lists the scrape targets of all agents through a gateway. */
 import type { Labels } from '@ringwatch/metrics';
 import { asLines, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
-import type { TargetList } from '@ringwatch/scrape/internal/listing';
+import type { TargetList } from '@ringwatch/scrape';
 import { Option, type Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';

@@ -1,6 +1,6 @@
 /** A copy of a rule file owns separate rules, so both versions of each rule would run. */
-import type { ImportPlan, StoredRule } from '@ringwatch/alerting/internal';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import type { ImportPlan, StoredRule } from '@ringwatch/alerting';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { SYNC_PREFIX } from './find-rule-files.ts';
 
 type Rule = Pick<StoredRule, 'key' | 'value'>;

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import type { StoredRule } from '@ringwatch/alerting/internal';
+import type { StoredRule } from '@ringwatch/alerting';
 import { beforeEach, expect, test } from 'vitest';
 import { ringwatch, serve, typeAnswer, type TestServer } from '../command-line.suite.ts';
 import { applyRuleFiles } from '../launcher/prometheus-setup.ts';

@@ -1,9 +1,9 @@
 /** `ringwatch rules check`, `import` and `sync`. */
 import { existsSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
-import { builtInRule, planImport, type ImportPlan, type PlannedRule } from '@ringwatch/alerting/internal';
+import { builtInRule, planImport, type ImportPlan, type PlannedRule } from '@ringwatch/alerting';
 import { asLines, Failure, plural, type ConfigSyncFlags } from '@ringwatch/operator-client';
-import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
+import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/prometheus';
 import type { CommandContext } from '../command-context.ts';
 import { warnBeforeDeletion } from '../confirm.ts';
 import { listCopyWarnings } from './copy-warnings.ts';

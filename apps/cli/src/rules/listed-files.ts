@@ -1,5 +1,5 @@
 /** Selects the files that the `rule_files` of a prometheus.yml contribute. */
-import { toSkippedFile, type Finding, type PrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
+import { toSkippedFile, type Finding, type PrometheusConfig } from '@ringwatch/scrape/prometheus';
 import { readRuleFiles } from './rule-file.ts';
 
 export interface ListedFiles {

@@ -1,4 +1,4 @@
-import type { FileRule } from '@ringwatch/alerting/internal';
+import type { FileRule } from '@ringwatch/alerting';
 import { describeOutdatedMatchers } from '@ringwatch/prometheus-import';
 
 /** Names each rule that spells a bound as Prometheus 2 does. */

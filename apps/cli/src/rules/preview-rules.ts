@@ -1,7 +1,7 @@
 /** `ringwatch rules preview`: replays rules over the results of a gateway's range queries. */
 import { existsSync } from 'node:fs';
 import { BUILT_IN_RULES, previewRule, ruleOf, type Firing, type Rule } from '@ringwatch/alerting';
-import { listSamples, seriesOfResult } from '@ringwatch/kernel/internal/text';
+import { listSamples, seriesOfResult } from '@ringwatch/kernel/text';
 import {
   asLines,
   EXIT,

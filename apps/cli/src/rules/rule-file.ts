@@ -1,10 +1,9 @@
 /** Reads Prometheus rule files, and checks each rule as config-sync would. */
 import { readFile, stat } from 'node:fs/promises';
-import { documentOf, problemsOf, readsAlerts, type RuleDocument } from '@ringwatch/alerting';
-import type { FileRule } from '@ringwatch/alerting/internal';
+import { documentOf, problemsOf, readsAlerts, type FileRule, type RuleDocument } from '@ringwatch/alerting';
 import { DOCUMENT_BYTES_MAX, familySchema } from '@ringwatch/config-store';
 import { toFault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { parseDuration } from '@ringwatch/promql';
 import { parseCount, YamlTree, type Entry, type Fields } from '@ringwatch/yaml-tree';
 

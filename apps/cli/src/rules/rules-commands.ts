@@ -1,5 +1,5 @@
 /** `ringwatch rules`: manages alerting and recording rules. */
-import { builtInRule } from '@ringwatch/alerting/internal';
+import { builtInRule } from '@ringwatch/alerting';
 import { asLines, tableCell, type ConfigSyncFlags } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import { table } from '../cluster-view.ts';

@@ -1,7 +1,12 @@
 /** Reads and writes the family `alert-rules` through config-sync. */
-import { documentOf, type RuleDocument } from '@ringwatch/alerting';
-import { listManagedRules, type ListedRule, type StoredRule } from '@ringwatch/alerting/internal';
-import { isSameName } from '@ringwatch/kernel/internal/text';
+import {
+  documentOf,
+  listManagedRules,
+  type ListedRule,
+  type RuleDocument,
+  type StoredRule,
+} from '@ringwatch/alerting';
+import { isSameName } from '@ringwatch/kernel/text';
 import {
   CONFIG_SYNC_REMEDY,
   ConfigApi,

@@ -1,8 +1,8 @@
 /** Decides whether a file lost its rules by accident: through a typo, a truncation or an unmounted volume. */
 import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
-import { formatFinding, matchesPattern, type PrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
+import { quoteShell } from '@ringwatch/kernel/text';
+import { formatFinding, matchesPattern, type PrometheusConfig } from '@ringwatch/scrape/prometheus';
 import type { ListedFiles } from './listed-files.ts';
 
 export interface DeletionReview {

@@ -2,7 +2,7 @@
  * The configuration that makes other programs send their series to ringwatch. `brokerUrl` is the HTTP address
  * of a broker, such as `http://127.0.0.1:7101`. An `https` URL adds the CA's file.
  */
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 
 /** The sender's files. Prometheus looks for them beside its configuration, and the others in their folder. */
 export const CA_FILE = 'ringwatch-ca.pem';

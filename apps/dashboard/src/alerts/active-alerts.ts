@@ -1,5 +1,5 @@
 /** Orders, filters and indexes the alerts of a rule listing. */
-import { namesMachine, ownerOfSeries } from '@ringwatch/samples/internal';
+import { namesMachine, ownerOfSeries } from '@ringwatch/samples';
 import type { Labels } from '../chart/prometheus-api.ts';
 import type { Alert, AlertRule, RuleGroup } from './rules-api.ts';
 

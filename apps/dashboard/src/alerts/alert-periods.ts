@@ -1,6 +1,6 @@
 /** The periods in which the alerts of a chart's hosts fired. */
 import { useMemo } from 'preact/hooks';
-import { stepFor } from '@ringwatch/dashboards/internal/pages';
+import { stepFor } from '@ringwatch/dashboards';
 import type { Labels } from '../chart/prometheus-api.ts';
 import { usePolled } from '../chart/use-polled.ts';
 import type { TimeSpan } from '../route.ts';

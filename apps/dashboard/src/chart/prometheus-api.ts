@@ -1,6 +1,6 @@
 /** The client for the gateway's Prometheus API. */
-import { filterSamples, hasSamples, type Steps } from '@ringwatch/dashboards/internal/pages';
-import { seriesOfResult, type QueryData, type QuerySeries } from '@ringwatch/kernel/internal/text';
+import { filterSamples, hasSamples, type Steps } from '@ringwatch/dashboards';
+import { seriesOfResult, type QueryData, type QuerySeries } from '@ringwatch/kernel/text';
 import { request } from '../live/rest.ts';
 import { presentSeconds } from '../live/server-clock.ts';
 

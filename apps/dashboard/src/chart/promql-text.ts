@@ -1,5 +1,5 @@
 /** Writes host lists as PromQL, and names the series of a result. */
-import { hostFilters } from '@ringwatch/dashboards/internal/pages';
+import { hostFilters } from '@ringwatch/dashboards';
 import { reportMatcher } from '@ringwatch/host-measures';
 import { shownName } from '../shell/shown-name.ts';
 import type { Labels } from './prometheus-api.ts';

@@ -8,7 +8,7 @@
  */
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { stepFor } from '@ringwatch/dashboards/internal/pages';
+import { stepFor } from '@ringwatch/dashboards';
 import { warnOfCounts } from '../histograms/histogram-counts.ts';
 import type { TimeSpan } from '../route.ts';
 import { ChartCard } from './chart-card.tsx';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { stepFor } from '@ringwatch/dashboards/internal/pages';
+import { stepFor } from '@ringwatch/dashboards';
 import type { Labels, QueryResult } from './prometheus-api.ts';
 import { seriesNames } from './promql-text.ts';
 import { linesOf } from './query-lines.ts';

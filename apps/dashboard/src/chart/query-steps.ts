@@ -1,5 +1,5 @@
 /** Chooses the evaluation times of range queries, and aligns their results with those times. */
-import { alignSteps } from '@ringwatch/dashboards/internal/pages';
+import { alignSteps } from '@ringwatch/dashboards';
 import { presentSeconds, untilPresent } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import type { Column } from './columns.ts';

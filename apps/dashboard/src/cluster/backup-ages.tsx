@@ -1,5 +1,5 @@
 import type { Cluster } from '@ringwatch/contracts';
-import { describeDuration } from '@ringwatch/kernel/internal/duration';
+import { describeDuration } from '@ringwatch/kernel';
 import type { JSX } from 'preact';
 import { formatAge } from '../format/units.ts';
 import { shownName } from '../shell/shown-name.ts';

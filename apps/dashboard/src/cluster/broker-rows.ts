@@ -1,6 +1,6 @@
 /** Converts the cluster status into one table row per broker. */
 import type { BrokerLoad, Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature } from '@ringwatch/kernel';
 import { naturalOrder } from '../format/natural-order.ts';
 import { type BrokerState, stateOf } from './cluster-health.ts';
 

@@ -1,5 +1,5 @@
 /** A document's current value, and its versions with the fields that each one changed. */
-import { jsonDiff } from '@ringwatch/kernel/internal/text';
+import { jsonDiff } from '@ringwatch/kernel/text';
 import type { JSX } from 'preact';
 import { usePolled } from '../chart/use-polled.ts';
 import { formatInstant } from '../format/instant.ts';

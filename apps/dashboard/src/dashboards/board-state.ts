@@ -4,6 +4,7 @@ import {
   resolveVariables,
   scopeOf,
   secondsOf,
+  stepFor,
   type Dashboard,
   type ResolvedVariable,
   type Scope,
@@ -11,7 +12,6 @@ import {
 } from '@ringwatch/dashboards';
 import { createContext } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
-import { stepFor } from '@ringwatch/dashboards/internal/pages';
 import { lastSeconds } from '../chart/query-steps.ts';
 import { measureSelectors, rangeSelectorsOf } from '../chart/scrape-interval.ts';
 import { usePolled } from '../chart/use-polled.ts';

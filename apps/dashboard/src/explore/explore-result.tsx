@@ -1,5 +1,5 @@
 /** The result of the Explore page: its options, and a chart or a table. */
-import { hasHistograms } from '@ringwatch/dashboards/internal/pages';
+import { hasHistograms } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { ChartCard } from '../chart/chart-card.tsx';

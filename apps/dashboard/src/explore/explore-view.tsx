@@ -1,7 +1,7 @@
 /** The page for ad hoc PromQL queries. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { stepFor } from '@ringwatch/dashboards/internal/pages';
+import { stepFor } from '@ringwatch/dashboards';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { refreshMsFor, shownSpan } from '../chart/query-steps.ts';

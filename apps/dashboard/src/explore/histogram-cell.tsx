@@ -1,4 +1,4 @@
-import { BUCKET_BRACKETS, type QueryHistogram } from '@ringwatch/kernel/internal/text';
+import { BUCKET_BRACKETS, type QueryHistogram } from '@ringwatch/kernel/text';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatExact, type Unit } from '../format/units.ts';

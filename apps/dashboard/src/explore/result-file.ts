@@ -1,5 +1,5 @@
 /** The results of all queries as one list of series, and as a CSV file. */
-import { resultCsvLines, type QuerySeries } from '@ringwatch/kernel/internal/text';
+import { resultCsvLines, type QuerySeries } from '@ringwatch/kernel/text';
 import { isPartial, type QueryResult } from '../chart/prometheus-api.ts';
 import { queryName } from './run-queries.ts';
 

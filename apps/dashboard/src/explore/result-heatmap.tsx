@@ -1,4 +1,4 @@
-import { hasHistograms } from '@ringwatch/dashboards/internal/pages';
+import { hasHistograms } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { UNIT_IDS } from '../dashboards/panel-units.ts';

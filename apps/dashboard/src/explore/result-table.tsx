@@ -1,4 +1,4 @@
-import { labelColumns, labelValues, type QuerySeries } from '@ringwatch/kernel/internal/text';
+import { labelColumns, labelValues, type QuerySeries } from '@ringwatch/kernel/text';
 import type { JSX } from 'preact';
 import { formatInstant } from '../format/instant.ts';
 import { formatValue, type Unit } from '../format/units.ts';

@@ -1,5 +1,5 @@
 /** Runs the queries of the Explore page. */
-import { hasHistograms } from '@ringwatch/dashboards/internal/pages';
+import { hasHistograms } from '@ringwatch/dashboards';
 import { queryEarlier } from '../chart/compared-query.ts';
 import { queryInstant, queryRange, type QueryResult, type Steps } from '../chart/prometheus-api.ts';
 import type { RangeResults } from '../chart/query-lines.ts';

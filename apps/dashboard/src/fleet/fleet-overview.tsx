@@ -7,7 +7,7 @@ import {
   summariseOverview,
   type OverviewLines,
   type OverviewPlan,
-} from '@ringwatch/dashboards/internal/pages';
+} from '@ringwatch/dashboards';
 import { SERIES_MAX } from '../chart/chart-shape.ts';
 import { queryRange, type QueryResult, type Steps } from '../chart/prometheus-api.ts';
 import { ResultsChart } from '../chart/query-chart.tsx';

@@ -1,7 +1,7 @@
 /** The fleet page: an overview of all hosts. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { LARGE_HOSTS } from '@ringwatch/dashboards/internal/pages';
+import { LARGE_HOSTS } from '@ringwatch/dashboards';
 import { isCutOff } from '@ringwatch/live-client';
 import { checkAlerts } from '../alerts/alert-state.ts';
 import { scaleEnds, type Ends } from '../format/axis.ts';

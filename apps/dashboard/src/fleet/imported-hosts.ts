@@ -6,7 +6,7 @@ import {
   SILENCE_MAX_SECONDS,
   sourceExpr,
 } from '@ringwatch/host-measures';
-import { ownerOfSeries } from '@ringwatch/samples/internal';
+import { ownerOfSeries } from '@ringwatch/samples';
 import { isPartial, queryInstant, type Labels } from '../chart/prometheus-api.ts';
 import { instanceMatchers } from '../chart/promql-text.ts';
 import { knownHosts, type KnownHost } from '../live/rest.ts';

@@ -1,10 +1,5 @@
 import type { JSX } from 'preact';
-import {
-  hostFilters,
-  INSTANT_STEP_MAX_SECONDS,
-  rateWindow,
-  stepFor,
-} from '@ringwatch/dashboards/internal/pages';
+import { hostFilters, INSTANT_STEP_MAX_SECONDS, rateWindow, stepFor } from '@ringwatch/dashboards';
 import { measureExpr } from '@ringwatch/host-measures';
 import { frozen } from '../chart/chart-time.ts';
 import type { Labels } from '../chart/prometheus-api.ts';

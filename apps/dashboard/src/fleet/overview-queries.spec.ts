@@ -1,4 +1,4 @@
-import { planOverview, type OverviewPlan } from '@ringwatch/dashboards/internal/pages';
+import { planOverview, type OverviewPlan } from '@ringwatch/dashboards';
 import { expect, test } from 'vitest';
 import { fleetMetric } from './fleet-metrics.ts';
 import { groupLabels, groupQuery, hostFilter, spreadQueries } from './overview-queries.ts';

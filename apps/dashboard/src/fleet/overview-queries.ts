@@ -1,5 +1,5 @@
 /** The lines of the fleet's overview, with the PromQL that Explore and "What changed?" use for them. */
-import { TAIL_QUANTILES, type OverviewPlan } from '@ringwatch/dashboards/internal/pages';
+import { TAIL_QUANTILES, type OverviewPlan } from '@ringwatch/dashboards';
 import {
   literalPattern,
   measureExpr,

@@ -2,7 +2,7 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
-import { hostFilters, rateWindow } from '@ringwatch/dashboards/internal/pages';
+import { hostFilters, rateWindow } from '@ringwatch/dashboards';
 import { measureExpr, MEASURES } from '@ringwatch/host-measures';
 import { backfill, pagesUntil } from '../host/backfill.ts';
 import { Chart } from '../host/chart.tsx';

@@ -1,5 +1,5 @@
 /** Adds up the native histograms of a result at each step. */
-import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import type { QuerySeries } from '@ringwatch/kernel/text';
 import type { Steps } from '../chart/prometheus-api.ts';
 import { timesOf } from '../chart/query-steps.ts';
 

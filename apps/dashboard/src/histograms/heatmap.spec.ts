@@ -1,4 +1,4 @@
-import type { QueryBucket, QuerySeries } from '@ringwatch/kernel/internal/text';
+import type { QueryBucket, QuerySeries } from '@ringwatch/kernel/text';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { BucketScale } from './bucket-scale.ts';

@@ -1,6 +1,6 @@
 /** A view of numbers shows the count of a native histogram, together with a warning. */
-import { hasHistograms } from '@ringwatch/dashboards/internal/pages';
-import { listSamples, type QuerySeries } from '@ringwatch/kernel/internal/text';
+import { hasHistograms } from '@ringwatch/dashboards';
+import { listSamples, type QuerySeries } from '@ringwatch/kernel/text';
 
 const COUNTS_WARNING =
   'native histograms are shown as their counts; apply histogram_quantile or histogram_count to get a number';

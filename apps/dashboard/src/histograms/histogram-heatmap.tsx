@@ -1,6 +1,6 @@
 /** Draws the sum of a result's native histograms. Each cell has the bounds of its own bucket. */
 import type { Style } from '@ringwatch/dashboards';
-import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import type { QuerySeries } from '@ringwatch/kernel/text';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { ValueAxis } from '../chart/chart-shape.ts';

@@ -1,4 +1,4 @@
-import { findMetricKinds, type KindProbe, type MetricKinds } from '@ringwatch/dashboards/internal/pages';
+import { findMetricKinds, type KindProbe, type MetricKinds } from '@ringwatch/dashboards';
 import { queryInstant } from '../chart/prometheus-api.ts';
 import { settle } from '../chart/settled-queries.ts';
 import type { TimeSpan } from '../route.ts';

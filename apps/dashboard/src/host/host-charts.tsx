@@ -1,7 +1,7 @@
 /** The page of a host that has reports, with its live charts. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { rateWindow, stepFor } from '@ringwatch/dashboards/internal/pages';
+import { rateWindow, stepFor } from '@ringwatch/dashboards';
 import { HostAlerts } from '../alerts/alert-marks.tsx';
 import { navigate, secondsOfRange, type HostRoute } from '../route.ts';
 import { useHostMetrics } from '../samples/use-host-metrics.ts';

@@ -1,6 +1,11 @@
 /** The jobs of a host, with the figures of their requests. They come before the host's charts. */
-import { unitScaleOf } from '@ringwatch/dashboards';
-import { discoverJob, headlineFigures, INSTANCE_VARIABLE, type Figure } from '@ringwatch/dashboards/internal';
+import {
+  discoverJob,
+  headlineFigures,
+  INSTANCE_VARIABLE,
+  unitScaleOf,
+  type Figure,
+} from '@ringwatch/dashboards';
 import { promqlString } from '@ringwatch/host-measures';
 import type { JSX } from 'preact';
 import { queryInstant } from '../chart/prometheus-api.ts';

@@ -1,6 +1,5 @@
 /** The generated dashboard of a job. */
-import type { Dashboard } from '@ringwatch/dashboards';
-import { buildJobDashboard, discoverJob } from '@ringwatch/dashboards/internal';
+import { buildJobDashboard, discoverJob, type Dashboard } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { QueryNotes } from '../chart/query-notes.tsx';

@@ -1,6 +1,5 @@
 /** Lists jobs and their metrics. Every function throws a `Problem`. */
-import type { JobLister } from '@ringwatch/dashboards/internal';
-import type { MetricKinds } from '@ringwatch/dashboards/internal/pages';
+import type { JobLister, MetricKinds } from '@ringwatch/dashboards';
 import { callApi, isPartial } from '../chart/prometheus-api.ts';
 import { probeKinds } from '../histograms/probe-kinds.ts';
 import { SYSTEM_JOB } from '../system/system-job.ts';

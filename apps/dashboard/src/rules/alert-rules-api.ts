@@ -1,6 +1,6 @@
 /** The client for previews and for the documents of rules. Every function throws a `Problem`. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
-import { freeRuleKey, isSameName } from '@ringwatch/kernel/internal/text';
+import { freeRuleKey, isSameName } from '@ringwatch/kernel/text';
 import { recordRuleChange } from '../alerts/alert-state.ts';
 import { getJson, Problem, request } from '../live/rest.ts';
 import { untilPresent } from '../live/server-clock.ts';

@@ -1,4 +1,4 @@
-import { hasHistograms } from '@ringwatch/dashboards/internal/pages';
+import { hasHistograms } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { queryInstant, type QueryResult } from '../chart/prometheus-api.ts';
 import { usePolled } from '../chart/use-polled.ts';

@@ -1,5 +1,5 @@
 /** Charts the values of a rule's query, with a line at the threshold. A new threshold needs no request. */
-import { hasHistograms, stepFor } from '@ringwatch/dashboards/internal/pages';
+import { hasHistograms, stepFor } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { ChartCard } from '../chart/chart-card.tsx';

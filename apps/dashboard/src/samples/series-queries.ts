@@ -1,5 +1,5 @@
 /** The charts of a host's imported series. A type follows from a metric's kind, or else from its name. */
-import type { MetricKinds } from '@ringwatch/dashboards/internal/pages';
+import type { MetricKinds } from '@ringwatch/dashboards';
 import { MEASURES, selectorOf, sourceExpr, type Measure, type SourceMetrics } from '@ringwatch/host-measures';
 import type { QueryChartProps } from '../chart/query-chart.tsx';
 import type { ChartQuery } from '../chart/query-lines.ts';

@@ -1,4 +1,4 @@
-import { rateWindow, stepFor, type MetricKinds } from '@ringwatch/dashboards/internal/pages';
+import { rateWindow, stepFor, type MetricKinds } from '@ringwatch/dashboards';
 import { promqlString } from '@ringwatch/host-measures';
 import { shownSpan } from '../chart/query-steps.ts';
 import { measureSelectors } from '../chart/scrape-interval.ts';

@@ -1,6 +1,6 @@
 /** The page of ringwatch's own metrics. */
 import { Fragment, type JSX } from 'preact';
-import { rateWindow, stepFor } from '@ringwatch/dashboards/internal/pages';
+import { rateWindow, stepFor } from '@ringwatch/dashboards';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { queryInstant } from '../chart/prometheus-api.ts';
 import { QueryChart } from '../chart/query-chart.tsx';

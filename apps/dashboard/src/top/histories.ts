@@ -1,5 +1,5 @@
 /** Loads the history of each ranked host with range queries. */
-import { historyStep, hostFilters, type TopPlan } from '@ringwatch/dashboards/internal/pages';
+import { historyStep, hostFilters, type TopPlan } from '@ringwatch/dashboards';
 import type { Column } from '../chart/columns.ts';
 import { queryRange } from '../chart/prometheus-api.ts';
 import { columnOf, stepsWithin, timesOf } from '../chart/query-steps.ts';

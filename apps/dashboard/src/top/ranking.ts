@@ -1,6 +1,6 @@
 /** Loads a ranking from `/api/v1/top`, and compares it with the ranking of an earlier range. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
-import { rankingRequests } from '@ringwatch/dashboards/internal/pages';
+import { rankingRequests } from '@ringwatch/dashboards';
 import { PARTIAL } from '../chart/prometheus-api.ts';
 import { getJson } from '../live/rest.ts';
 import { untilPresent } from '../live/server-clock.ts';

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import type { TopFunction, TopSource } from '@ringwatch/dashboards/internal/pages';
+import type { TopFunction, TopSource } from '@ringwatch/dashboards';
 import { MEASURES } from '@ringwatch/host-measures';
 import { ChoiceField } from '../chart/choice-field.tsx';
 import { TextField, type DraftProps } from '../chart/text-field.tsx';

@@ -1,5 +1,5 @@
 /** The URL parameters of the Top page, apart from its time range. */
-import type { TopFunction, TopSource } from '@ringwatch/dashboards/internal/pages';
+import type { TopFunction, TopSource } from '@ringwatch/dashboards';
 
 export const FUNCTION_TITLES = {
   avg: 'Average',

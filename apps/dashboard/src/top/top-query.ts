@@ -1,5 +1,5 @@
 /** Resolves the Top page's source to its requests, title and unit. */
-import { metricNameOf, planTop, type TopFunction, type TopPlan } from '@ringwatch/dashboards/internal/pages';
+import { metricNameOf, planTop, type TopFunction, type TopPlan } from '@ringwatch/dashboards';
 import { findMeasure } from '@ringwatch/host-measures';
 import { isCounter } from '@ringwatch/metrics';
 import { unitOf, type Unit } from '../format/units.ts';

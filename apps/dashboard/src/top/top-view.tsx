@@ -1,7 +1,7 @@
 /** The page that ranks hosts, and shows since when each has had its value. */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { historyStep, hostFilters, LARGE_HOSTS, stepFor } from '@ringwatch/dashboards/internal/pages';
+import { historyStep, hostFilters, LARGE_HOSTS, stepFor } from '@ringwatch/dashboards';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { Progress } from '../chart/progress.tsx';
 import type { Labels } from '../chart/prometheus-api.ts';

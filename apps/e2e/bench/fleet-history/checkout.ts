@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 interface Libraries {
+  '@ringwatch/cluster': typeof import('@ringwatch/cluster');
   '@ringwatch/history-blocks': typeof import('@ringwatch/history-blocks');
   '@ringwatch/host-measures': typeof import('@ringwatch/host-measures');
-  '@ringwatch/kernel/internal/cluster-features': typeof import('@ringwatch/kernel/internal/cluster-features');
 }
 
 export function importFrom<N extends keyof Libraries>(checkout: string, name: N): Promise<Libraries[N]> {

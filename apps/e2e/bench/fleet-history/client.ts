@@ -1,5 +1,5 @@
 /** Sends requests as a browser does, but past the result caches. An incomplete response is an error. */
-import type { RangeRequest } from '@ringwatch/dashboards/internal/pages';
+import type { RangeRequest } from '@ringwatch/dashboards';
 import type { Server } from '../../../../tools/services/index.mjs';
 import type { History } from './history.ts';
 

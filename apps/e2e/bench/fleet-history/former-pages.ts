@@ -1,5 +1,5 @@
 /** The requests of the pages of release 0.4.0, which has no library that builds them. */
-import { alignSteps, hostFilters, stepFor } from '@ringwatch/dashboards/internal/pages';
+import { alignSteps, hostFilters, stepFor } from '@ringwatch/dashboards';
 import { importFrom } from './checkout.ts';
 import { queryRange, queryRanking, type Page } from './client.ts';
 import { GROUP_LABEL } from './history.ts';

@@ -9,7 +9,7 @@ import {
   planTop,
   rankingRequests,
   stepFor,
-} from '@ringwatch/dashboards/internal/pages';
+} from '@ringwatch/dashboards';
 import { MEASURE_BY_ID } from '@ringwatch/host-measures';
 import { hostIdOf } from '../../src/fleet/host-models.ts';
 import { queryRange, queryRanking, queryReports, type Page } from './client.ts';

@@ -54,8 +54,7 @@ export async function buildOnce(folder: string, build: (partial: string) => Prom
 
 /** Returns a folder below `root` that has the history and all derived data. */
 export async function prepareFolder(subject: Subject, root: string): Promise<string> {
-  const features = await importFrom(subject.checkout, '@ringwatch/kernel/internal/cluster-features');
-  const version = Math.max(...Object.values(features.FEATURE_VERSIONS));
+  const { CLUSTER_VERSION: version } = await importFrom(subject.checkout, '@ringwatch/cluster');
   const loaded = join(root, 'loaded');
   const derived = join(root, `derived-${version}`);
   await buildOnce(loaded, (folder) => load(subject, folder));

@@ -8,10 +8,10 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
-  hashOf,
-  partsOf,
+  hashSecret,
+  parseToken,
   RIGHTS,
-  tokenOf,
+  formatToken,
   TOKEN_BYTES,
   type AccessDocument,
   type TokenRule,
@@ -84,11 +84,11 @@ const bearer = (name: string): { authorization: string } => ({ authorization: `B
 /** Adds a token to the rules. Each right has a role of the same name. */
 function addToken(name: string, role: string, more: Partial<TokenRule> = {}): void {
   const rules = JSON.parse(readFileSync(file, 'utf8')) as AccessDocument;
-  const token = tokens.get(name) ?? tokenOf(randomBytes(TOKEN_BYTES));
-  const { id = '', secret = '' } = partsOf(token) ?? {};
+  const token = tokens.get(name) ?? formatToken(randomBytes(TOKEN_BYTES));
+  const { id = '', secret = '' } = parseToken(token) ?? {};
   const own = Object.fromEntries(RIGHTS.map((right) => [right, [right]]));
   const roles = { ...rules.roles, ...own, web: ['report:web-*', 'read:web-*'], fleet: ['read:fleet-*'] };
-  const rule = { name, role, hash: hashOf(secret).toString('hex'), ...more };
+  const rule = { name, role, hash: hashSecret(secret).toString('hex'), ...more };
   writeFileSync(file, JSON.stringify({ ...rules, roles, tokens: { ...rules.tokens, [id]: rule } }));
   tokens.set(name, token);
 }
@@ -288,7 +288,7 @@ test.each(['broker', 'visualization-gateway'] as const)(
       (await fetch(`${appOf(app).http}${path}`, { headers: bearer(who) })).text();
     const rankFor = async (who: string) => JSON.parse(await get(name, '/api/v1/load', who));
     await get('visualization-gateway', '/prometheus/api/v1/query?query=count(hidden)', 'read');
-    const sender = `report (${partsOf(tokens.get('report') ?? '')?.id})`;
+    const sender = `report (${parseToken(tokens.get('report') ?? '')?.id})`;
     await expect
       .poll(() => rankFor('admin'), WAIT)
       .toMatchObject({
@@ -350,7 +350,7 @@ test('the log names the author of a change, however the path is encoded', async 
   const broker = appOf('broker');
   const url = `${broker.http}/%61pi/v1/cluster/moves/paused`;
   expect((await fetch(url, { method: 'DELETE', headers: bearer('operate') })).status).toBe(204);
-  const tokenId = partsOf(tokens.get('operate') ?? '')?.id ?? '';
+  const tokenId = parseToken(tokens.get('operate') ?? '')?.id ?? '';
   const said = (): readonly string[] => broker.lines.filter((line) => line.includes('%61pi'));
   await expect.poll(said, WAIT).toEqual([expect.stringContaining(`"status":204`)]);
   expect(said()[0]).toContain(`"tokenId":"${tokenId}"`);

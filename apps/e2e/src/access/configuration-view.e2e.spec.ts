@@ -8,7 +8,7 @@ import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { hashOf, partsOf, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
+import { hashSecret, parseToken, formatToken, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
 import { writeCertificates } from '@ringwatch/tls/authority';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -18,15 +18,15 @@ import { appMain } from '../system.ts';
 const WAIT = { timeout: 45_000 };
 const ROLES = { all: ['read', 'configure'], scoped: ['read', 'configure:routes'], reader: ['read'] };
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-configuration-view-'));
-const tokens = new Map(Object.keys(ROLES).map((role) => [role, tokenOf(randomBytes(TOKEN_BYTES))]));
+const tokens = new Map(Object.keys(ROLES).map((role) => [role, formatToken(randomBytes(TOKEN_BYTES))]));
 let consul: Server;
 let gateway: ChildApp;
 let configSyncUrl: string;
 
 function writeRules(path: string): void {
   const rules = [...tokens].map(([role, token]): [string, TokenRule] => {
-    const { id = '', secret = '' } = partsOf(token) ?? {};
-    return [id, { name: role, role, hash: hashOf(secret).toString('hex') }];
+    const { id = '', secret = '' } = parseToken(token) ?? {};
+    return [id, { name: role, role, hash: hashSecret(secret).toString('hex') }];
   });
   writeFileSync(path, JSON.stringify({ version: 1, roles: ROLES, tokens: Object.fromEntries(rules) }));
 }

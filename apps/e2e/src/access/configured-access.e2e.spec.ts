@@ -14,7 +14,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
 import type { CertificateTexts, Role } from '@ringwatch/tls';
 import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
-import { guestCredentials } from '@ringwatch/tls/grpc';
+import { tokenCredentials } from '@ringwatch/tls/grpc';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { appMain } from '../system.ts';
 
@@ -143,7 +143,7 @@ test('a token for one family cannot read or write another, over HTTP and gRPC', 
     errors: [],
   });
   const ca = join(folder, 'certificate-operator', 'ca.pem');
-  const guest = guestCredentials({ tokenFile, authority: ca, clock: systemClock, readsOnce: true });
+  const guest = tokenCredentials({ tokenFile, authority: ca, clock: systemClock, readsOnce: true });
   const client = new ConfigServiceClient(configSync.grpc, guest);
   onTestFinished(() => client.close());
   const put = (family: string): Promise<unknown> =>
@@ -183,7 +183,7 @@ test('a token that reads a family cannot change it, over HTTP and gRPC', async (
   // The scope is not a family.
   expect(await request('PUT /api/v1/config/brokers:read/settings', '{}')).toBe(404);
   const ca = join(folder, 'certificate-operator', 'ca.pem');
-  const credentials = guestCredentials({ tokenFile, authority: ca, clock: systemClock, readsOnce: true });
+  const credentials = tokenCredentials({ tokenFile, authority: ca, clock: systemClock, readsOnce: true });
   const client = new ConfigServiceClient(configSync.grpc, credentials);
   onTestFinished(() => client.close());
   expect(await new Promise((resolve) => void client.listDocuments(document, resolve))).toBeNull();

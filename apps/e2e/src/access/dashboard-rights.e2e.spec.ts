@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { hashOf, partsOf, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
+import { hashSecret, parseToken, formatToken, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
 import { writeCertificates } from '@ringwatch/tls/authority';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
@@ -23,15 +23,15 @@ const ROLES = {
 const NEW = { value: { title: 'Web', rows: [{ panels: [] }] }, version: null };
 const RULE = { key: 'busy', value: { expression: 'load1 > 8', severity: 'warning' } };
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-dashboard-rights-'));
-const tokens = new Map(Object.keys(ROLES).map((role) => [role, tokenOf(randomBytes(TOKEN_BYTES))]));
+const tokens = new Map(Object.keys(ROLES).map((role) => [role, formatToken(randomBytes(TOKEN_BYTES))]));
 const bearer = (role: string) => ({ authorization: `Bearer ${tokens.get(role)}` });
 
 afterAll(() => rmSync(folder, { recursive: true }));
 
 function accessFlags(): string[] {
   const rules = [...tokens].map(([role, token]): [string, TokenRule] => {
-    const { id = '', secret = '' } = partsOf(token) ?? {};
-    return [id, { name: role, role, hash: hashOf(secret).toString('hex') }];
+    const { id = '', secret = '' } = parseToken(token) ?? {};
+    return [id, { name: role, role, hash: hashSecret(secret).toString('hex') }];
   });
   const path = join(mkdtempSync(join(folder, 'rules-')), 'access.json');
   writeFileSync(path, JSON.stringify({ version: 1, roles: ROLES, tokens: Object.fromEntries(rules) }));

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { Client, credentials, Metadata, status, type ChannelCredentials } from '@grpc/grpc-js';
-import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
+import { hashSecret, parseToken, RIGHTS, formatToken, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import { BrokerQueries } from '@ringwatch/broker-client';
 import { IngestServiceClient, type Batch, type BatchAck, type UploadReply } from '@ringwatch/contracts';
 import { TargetServiceClient } from '@ringwatch/contracts/internal/targets';
@@ -15,7 +15,7 @@ import { reportOf, toWire } from '@ringwatch/metrics';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
 import { ROLES, type CertificateTexts, type Role } from '@ringwatch/tls';
 import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
-import { guestCredentials } from '@ringwatch/tls/grpc';
+import { tokenCredentials } from '@ringwatch/tls/grpc';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { routesOf, type Route } from '../declared-routes.ts';
 import { getSecurely, scrapeAsPrometheus } from '../documented-clients.ts';
@@ -111,9 +111,9 @@ const tokenFile = (name: string): string => join(folder, name);
 const tokenOfName = (name: string): string => readFileSync(tokenFile(name), 'utf8');
 
 function addToken(name: string, role: string, more: Partial<TokenRule> = {}): void {
-  const token = tokenOf(randomBytes(TOKEN_BYTES));
-  const { id = '', secret = '' } = partsOf(token) ?? {};
-  rules[id] = { name, role, hash: hashOf(secret).toString('hex'), ...more };
+  const token = formatToken(randomBytes(TOKEN_BYTES));
+  const { id = '', secret = '' } = parseToken(token) ?? {};
+  rules[id] = { name, role, hash: hashSecret(secret).toString('hex'), ...more };
   const own = Object.fromEntries(RIGHTS.map((right) => [right, [right]]));
   const roles = { ...own, web: ['report:web-*', 'read:web-*'] };
   writeFileSync(rulesFile, JSON.stringify({ version: 1, roles, tokens: rules }));
@@ -155,7 +155,7 @@ beforeAll(async () => {
 afterAll(stopAll);
 
 const guest = (name: string): ChannelCredentials =>
-  guestCredentials({ tokenFile: tokenFile(name), authority: authorityFile, clock: systemClock });
+  tokenCredentials({ tokenFile: tokenFile(name), authority: authorityFile, clock: systemClock });
 
 /** Returns credentials with this certificate or none, and without a token. */
 function showing(own?: CertificateTexts): ChannelCredentials {

@@ -5,9 +5,8 @@ import { mkdtempSync, renameSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { hashOf, partsOf, tokenOf, TOKEN_BYTES } from '@ringwatch/access';
-import { CLOSE_POLICY, FRAME_SIZE_MAX, type ServerFrame } from '@ringwatch/live';
-import { DatagramReceiver } from '@ringwatch/live/internal';
+import { hashSecret, parseToken, formatToken, TOKEN_BYTES } from '@ringwatch/access';
+import { CLOSE_POLICY, DatagramReceiver, FRAME_SIZE_MAX, type ServerFrame } from '@ringwatch/live';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import type { IssuedTicket } from '@ringwatch/webtransport';
 import { ProbeSession } from '@ringwatch/webtransport/probe';
@@ -29,7 +28,7 @@ type Role = keyof typeof ROLES;
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-quic-'));
 const rulesFile = join(folder, 'access.json');
 /** One token for each role. */
-const tokens = new Map(Object.keys(ROLES).map((role) => [role, tokenOf(randomBytes(TOKEN_BYTES))]));
+const tokens = new Map(Object.keys(ROLES).map((role) => [role, formatToken(randomBytes(TOKEN_BYTES))]));
 const bearer = (role: Role): Record<string, string> => ({ authorization: `Bearer ${tokens.get(role)}` });
 let broker: ChildApp;
 let gateway: ChildApp;
@@ -38,9 +37,9 @@ let expiring: Ticket;
 
 function writeRules(revoked?: Role): void {
   const rules = [...tokens].map(([role, token]) => {
-    const { id = '', secret = '' } = partsOf(token) ?? {};
+    const { id = '', secret = '' } = parseToken(token) ?? {};
     const revocation = role === revoked && { revoked: '2020-01-01T00:00:00Z' };
-    return [id, { name: role, role, hash: hashOf(secret).toString('hex'), ...revocation }] as const;
+    return [id, { name: role, role, hash: hashSecret(secret).toString('hex'), ...revocation }] as const;
   });
   const document = {
     version: 1,

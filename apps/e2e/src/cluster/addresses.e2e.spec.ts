@@ -6,7 +6,7 @@ import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { formatToken, hashSecret, parseToken, RIGHTS, TOKEN_BYTES } from '@ringwatch/access';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort } from '@ringwatch/kernel';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
 import type { Role } from '@ringwatch/tls';
 import { writeCertificates } from '@ringwatch/tls/authority';

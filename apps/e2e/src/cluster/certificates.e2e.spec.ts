@@ -8,7 +8,7 @@ import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { hashOf, partsOf, tokenOf, TOKEN_BYTES } from '@ringwatch/access';
+import { hashSecret, parseToken, formatToken, TOKEN_BYTES } from '@ringwatch/access';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { ROLES, type CertificateTexts, type Role } from '@ringwatch/tls';
 import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
@@ -32,7 +32,7 @@ const WAIT = { timeout: 10_000 };
 /** Raft ids of the four partitions and of the control group. */
 const GROUPS = [1, 2, 3, 4, 1_000_000];
 /** A token with read access at the gateway. */
-const TOKEN = tokenOf(randomBytes(TOKEN_BYTES));
+const TOKEN = formatToken(randomBytes(TOKEN_BYTES));
 
 const newFolder = (): string => mkdtempSync(join(tmpdir(), 'ringwatch-certified-'));
 let authority: CertificateAuthority;
@@ -78,8 +78,8 @@ async function startStranger(flags: readonly string[], folder = newFolder()): Pr
 
 /** A file of rules with {@link TOKEN}. */
 function rulesFile(): string {
-  const { id = '', secret = '' } = partsOf(TOKEN) ?? {};
-  const tokens = { [id]: { name: 'grafana', role: 'viewer', hash: hashOf(secret).toString('hex') } };
+  const { id = '', secret = '' } = parseToken(TOKEN) ?? {};
+  const tokens = { [id]: { name: 'grafana', role: 'viewer', hash: hashSecret(secret).toString('hex') } };
   const path = join(newFolder(), 'access.json');
   writeFileSync(path, JSON.stringify({ version: 1, roles: { viewer: ['read'] }, tokens }));
   return path;

@@ -3,18 +3,18 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { hashOf, partsOf, TOKEN_BYTES, tokenOf } from '@ringwatch/access';
+import { hashSecret, parseToken, TOKEN_BYTES, formatToken } from '@ringwatch/access';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { appMain } from '../system.ts';
 
-const token = tokenOf(randomBytes(TOKEN_BYTES));
+const token = formatToken(randomBytes(TOKEN_BYTES));
 let broker: ChildApp;
 
 beforeAll(async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-remote-write-'));
-  const { id = '', secret = '' } = partsOf(token) ?? {};
-  const tokens = { [id]: { name: 'web', role: 'web', hash: hashOf(secret).toString('hex') } };
+  const { id = '', secret = '' } = parseToken(token) ?? {};
+  const tokens = { [id]: { name: 'web', role: 'web', hash: hashSecret(secret).toString('hex') } };
   const rules = join(folder, 'access.json');
   writeFileSync(rules, JSON.stringify({ version: 1, roles: { web: ['report:web-*'] }, tokens }));
   const args = [

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { appMain, ensureProgram, ROOT } from '../system.ts';
 import { until } from '../until.ts';

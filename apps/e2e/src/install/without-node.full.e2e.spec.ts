@@ -4,7 +4,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { appMain, ensureProgram, ROOT } from '../system.ts';
 import { until } from '../until.ts';

@@ -6,7 +6,7 @@ import { connect } from 'node:tls';
 import { status } from '@grpc/grpc-js';
 import { MonitorServiceService, QueryRequest } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
-import { FramedClient } from '@ringwatch/service/internal/nest';
+import { FramedClient } from '@ringwatch/service/nest';
 import { certify, ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
 import type { CertificateTexts } from '@ringwatch/tls';
 import { afterAll, expect, onTestFinished, test } from 'vitest';

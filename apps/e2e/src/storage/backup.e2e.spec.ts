@@ -9,7 +9,7 @@ import { execPath } from 'node:process';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { BrokerQueries, IngestStream, reportOf, toPlain, type PlainReport } from '@ringwatch/broker-client';
-import { answeredReports } from '@ringwatch/metrics';
+import { reportsOfResponse } from '@ringwatch/metrics';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
 import {
@@ -102,7 +102,7 @@ async function pastMaxMsOf({ http }: ChildApp): Promise<number> {
 async function answersOf(broker: ChildApp) {
   const queries = new BrokerQueries({ brokers: [broker.grpc], deadlineMs: 30_000 });
   const when = { $case: 'range', value: { start: 0, end: NOW + DAY } } as const;
-  const reports = answeredReports(await queries.getMetrics({ hostId: HOST, when, metrics: [], limit: 0 }));
+  const reports = reportsOfResponse(await queries.getMetrics({ hostId: HOST, when, metrics: [], limit: 0 }));
   const { labels } = await queries.getHost({ hostId: HOST });
   queries.close();
   const { steps } = await hourlySteps(broker, HOST, OLD_HOUR, NOW);

@@ -1,7 +1,12 @@
 /** A rollup that is older than any report can be, and the query that reads it back. */
 import { BrokerQueries, reportOf, toPlain, type PlainReport } from '@ringwatch/broker-client';
-import { reportsOfResponse, summaryOf, type Summary } from '@ringwatch/metrics';
-import { encodeRollupRecord, rollupRecordToJson } from '@ringwatch/metrics/internal';
+import {
+  encodeRollupRecord,
+  reportsOfResponse,
+  rollupRecordToJson,
+  summaryOf,
+  type Summary,
+} from '@ringwatch/metrics';
 import type { ChildApp } from '@ringwatch/testing';
 
 export const HOUR = 3_600;

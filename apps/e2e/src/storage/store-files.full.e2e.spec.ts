@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { execPath } from 'node:process';
 import { promisify } from 'node:util';
 import { BrokerQueries, IngestStream, reportOf, toPlain, type PlainReport } from '@ringwatch/broker-client';
-import { answeredReports } from '@ringwatch/metrics';
+import { reportsOfResponse } from '@ringwatch/metrics';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePort } from '../../../../tools/services/index.mjs';
@@ -63,7 +63,7 @@ async function reportsOf({ grpc }: ChildApp): Promise<readonly PlainReport[]> {
         limit: 0,
       });
       expect(reply.completeness?.missing).toEqual([]);
-      found.push(...answeredReports(reply).map(toPlain));
+      found.push(...reportsOfResponse(reply).map(toPlain));
       start = reply.nextStart;
     }
   }

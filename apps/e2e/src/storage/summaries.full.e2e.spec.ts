@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BrokerQueries, IngestStream, reportOf, toPlain, type PlainReport } from '@ringwatch/broker-client';
-import { answeredReports } from '@ringwatch/metrics';
+import { reportsOfResponse } from '@ringwatch/metrics';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePort } from '../../../../tools/services/index.mjs';
@@ -48,7 +48,7 @@ async function hoursOf(hostId: string): Promise<readonly unknown[]> {
   const steps = { seconds: HOUR, aggregations: [{ metric: 'n_total', function: 'increase' }] };
   const reply = await queries.getMetrics({ hostId, when, metrics: [], limit: 0, steps });
   expect(reply.completeness?.missing).toEqual([]);
-  return [reply.tier, ...answeredReports(reply).map((step) => toPlain(step).metrics)];
+  return [reply.tier, ...reportsOfResponse(reply).map((step) => toPlain(step).metrics)];
 }
 
 async function aggregateOf(metric: string, together: string): Promise<readonly (readonly number[])[]> {

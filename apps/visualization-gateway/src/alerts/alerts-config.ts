@@ -1,5 +1,4 @@
-import { durationMsField } from '@ringwatch/service';
-import { notificationConfig } from '@ringwatch/service/internal';
+import { durationMsField, notificationConfig } from '@ringwatch/service';
 import { z } from 'zod';
 
 /** The gateway's flags for its own alerts. */

@@ -1,14 +1,19 @@
 /** Wires the gateway's own alerts to the brokers and the receivers. */
 import { hostname } from 'node:os';
-import { ClusterWatch, Notifier, type ClusterHealth } from '@ringwatch/alerting';
-import { AlertRoutes, ReceiverTester, SilenceIndex } from '@ringwatch/alerting/internal';
+import {
+  AlertRoutes,
+  ClusterWatch,
+  Notifier,
+  ReceiverTester,
+  SilenceIndex,
+  type ClusterHealth,
+} from '@ringwatch/alerting';
 import type { BrokerQueries } from '@ringwatch/broker-client';
 import { AlertClient, watchReceiverTests } from '@ringwatch/broker-client/internal';
 import { systemClock as clock, systemRandom as random } from '@ringwatch/kernel/system';
 import { DeliveriesApi, RulesApi, SilencesApi } from '@ringwatch/query-frontend';
 import { Receivers } from '@ringwatch/receivers';
-import type { ServiceProcess } from '@ringwatch/service';
-import { discoveryVariables, externalOf, publishNotifier } from '@ringwatch/service/internal';
+import { discoveryVariables, externalOf, publishNotifier, type ServiceProcess } from '@ringwatch/service';
 import { connectAlerts } from '../nest-connection.ts';
 import type { AlertsConfig } from './alerts-config.ts';
 

@@ -16,7 +16,7 @@ import {
   type RunQuery,
 } from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
-import { routesOfApp } from '@ringwatch/service/internal/nest';
+import { routesOfApp } from '@ringwatch/service/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ClientSignal } from '../client-signal.ts';
 import { Route } from '../route.ts';

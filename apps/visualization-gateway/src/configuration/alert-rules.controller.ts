@@ -1,13 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Body, Controller, Header, Headers, Param, Query } from '@nestjs/common';
-import type { RuleDocument } from '@ringwatch/alerting';
 import {
   builtInRule,
   documentToStore,
   editableDocument,
   listManagedRules,
   originOf,
-} from '@ringwatch/alerting/internal';
+  type RuleDocument,
+} from '@ringwatch/alerting';
 import { Fault } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
 import { z } from 'zod';

@@ -1,4 +1,4 @@
-import { configSyncFields } from '@ringwatch/service/internal';
+import { configSyncFields } from '@ringwatch/service';
 import { z } from 'zod';
 
 /** The flags that connect a gateway to config-sync. */

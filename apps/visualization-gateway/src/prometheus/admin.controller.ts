@@ -9,7 +9,7 @@ import {
   type DeletionRequest,
 } from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import { disconnectSignal } from '../client-signal.ts';

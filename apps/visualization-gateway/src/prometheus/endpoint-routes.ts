@@ -9,7 +9,7 @@ import {
   type ParameterName,
 } from '@ringwatch/query-frontend';
 import { CHUNKED_TYPE, PROTOBUF_TYPE } from '@ringwatch/remote-read';
-import type { RouteDeclaration } from '@ringwatch/service/internal/nest';
+import type { RouteDeclaration } from '@ringwatch/service/nest';
 import { z } from 'zod';
 import { JSON_TYPE } from './error-envelope.ts';
 import { FORM_TYPE } from './form-bodies.ts';

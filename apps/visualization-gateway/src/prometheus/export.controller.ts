@@ -9,7 +9,7 @@ import {
   type UncachedRequest,
 } from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { disconnectSignal } from '../client-signal.ts';
 import { FEDERATE_ROUTE, READ_ROUTE } from './endpoint-routes.ts';

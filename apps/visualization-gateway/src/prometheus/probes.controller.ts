@@ -1,7 +1,7 @@
 import { Controller, Res } from '@nestjs/common';
 import { PROMETHEUS_ROOT } from '@ringwatch/query-frontend';
 import { Readiness } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyReply } from 'fastify';
 
 const PROBE = {

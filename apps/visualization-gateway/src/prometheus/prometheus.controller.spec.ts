@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { hashOf, partsOf, TOKEN_BYTES, tokenOf } from '@ringwatch/access';
+import { hashSecret, parseToken, TOKEN_BYTES, formatToken } from '@ringwatch/access';
 import { Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { encodeReadRequest } from '@ringwatch/remote-read';
@@ -14,7 +14,7 @@ import { FakeBroker } from '../fake-broker.ts';
 import { openGateway } from '../open-gateway.ts';
 
 const ROLES = { all: ['read'], web: ['read:web-*'], sender: ['report'] };
-const TOKENS = new Map(Object.keys(ROLES).map((role) => [role, tokenOf(randomBytes(TOKEN_BYTES))]));
+const TOKENS = new Map(Object.keys(ROLES).map((role) => [role, formatToken(randomBytes(TOKEN_BYTES))]));
 const WAIT = { timeout: 10_000 };
 const bearer = (role: string): Record<string, string> => ({ authorization: `Bearer ${TOKENS.get(role)}` });
 
@@ -26,8 +26,8 @@ let app: RunningApp;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'ringwatch-prometheus-'));
   const tokens = [...TOKENS].map(([role, token]) => {
-    const { id = '', secret = '' } = partsOf(token) ?? {};
-    return [id, { name: role, role, hash: hashOf(secret).toString('hex') }] as const;
+    const { id = '', secret = '' } = parseToken(token) ?? {};
+    return [id, { name: role, role, hash: hashSecret(secret).toString('hex') }] as const;
   });
   const rules = join(folder, 'access.json');
   await writeFile(rules, JSON.stringify({ version: 1, roles: ROLES, tokens: Object.fromEntries(tokens) }));

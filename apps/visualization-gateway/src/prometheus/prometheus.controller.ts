@@ -3,7 +3,7 @@ import { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
 import { API_PREFIX, ENDPOINTS, Parameters, PrometheusApi, QueryAdmission } from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { disconnectSignal } from '../client-signal.ts';
 import { endpointRoutes } from './endpoint-routes.ts';

@@ -1,11 +1,9 @@
 /** The gateway's QUIC endpoint: its availability, tickets, advertised address and metrics. */
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
-import { Fault, type FaultCode } from '@ringwatch/kernel';
-import { formatHostPort, isLoopback } from '@ringwatch/kernel/internal/address';
+import { Fault, formatHostPort, isLoopback, type FaultCode } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
-import type { LiveFeature } from '@ringwatch/live';
-import { HUB_FEATURES } from '@ringwatch/live/internal';
+import { HUB_FEATURES, type LiveFeature } from '@ringwatch/live';
 import type { FleetViews } from '@ringwatch/query-frontend';
 import type { Metrics, ServiceProcess } from '@ringwatch/service';
 import { findRuntime, WebTransportServer } from '@ringwatch/webtransport';

@@ -3,7 +3,7 @@
  * request, so a session passes the same admission, scope and revocation checks as a WebSocket.
  */
 import type { Clock } from '@ringwatch/kernel';
-import { DatagramSender } from '@ringwatch/live/internal';
+import { DatagramSender } from '@ringwatch/live';
 import type { FleetViews } from '@ringwatch/query-frontend';
 import type { WebTransportSession } from '@ringwatch/webtransport';
 import type { Admission, ViewerRequest } from '../live-adapter.ts';

@@ -1,5 +1,4 @@
-import { parsedField } from '@ringwatch/service';
-import { formerListenFields } from '@ringwatch/service/internal';
+import { formerListenFields, parsedField } from '@ringwatch/service';
 import { z } from 'zod';
 
 const launchSchema = z.object({

@@ -4,7 +4,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { Body, Controller, Header, Headers, Param, Query, Req, Res } from '@nestjs/common';
 import type { EnrolmentListing, HostGrant, JoinInvitation } from '@ringwatch/enrolment';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/nest';
+import { Route } from '@ringwatch/service/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import * as schemas from './setup-schemas.ts';

@@ -9,11 +9,9 @@ import {
   type JoinInvitation,
 } from '@ringwatch/enrolment';
 import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
-import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
-import { systemClock as clock } from '@ringwatch/kernel/system';
+import { isBlankFile, systemClock as clock } from '@ringwatch/kernel/system';
 import type { Receivers } from '@ringwatch/receivers';
-import type { Access, Clients } from '@ringwatch/service';
-import { parseFormerListen } from '@ringwatch/service/internal';
+import { parseFormerListen, type Access, type Clients } from '@ringwatch/service';
 import type { z } from 'zod';
 import { parseLaunch, type Launch } from './setup-config.ts';
 import type { enrolBody, setupResponse } from './setup-schemas.ts';

@@ -1,11 +1,10 @@
 /** Shares a gateway's sign-outs through the brokers, and keeps a copy for a restart while they are down. */
 import { join } from 'node:path';
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import type { SignOuts } from '@ringwatch/access/internal';
+import type { SignOuts } from '@ringwatch/access';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
-import type { ServiceProcess } from '@ringwatch/service';
-import { SignOutExchange } from '@ringwatch/service/internal';
+import { SignOutExchange, type ServiceProcess } from '@ringwatch/service';
 import { UnaryClients } from '@ringwatch/service/nest';
 import { openSignOutFile } from '@ringwatch/sign-in';
 import type { GatewayConfig } from '../config.ts';

@@ -2,8 +2,7 @@
 import { join } from 'node:path';
 import { Consul, type ConsulOptions, type ServiceInstance } from '@ringwatch/consul-client';
 import { SavedAddresses } from '@ringwatch/consul-client/internal';
-import { toFault, type Logger } from '@ringwatch/kernel';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort, toFault, type Logger } from '@ringwatch/kernel';
 
 export const CONFIG_SYNC_SERVICE = 'ringwatch-config-sync';
 const INSTANCES_MAX = 8;

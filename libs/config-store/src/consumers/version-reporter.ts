@@ -3,8 +3,7 @@
  * The last report says that the process has stopped, so that no write waits for it.
  * Reports are advisory. A failure never affects readiness, and is logged at most once per hour.
  */
-import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import { alignedDelayMs, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { ConfigReader } from '../config-reader.ts';
 import { FAMILIES } from '../families.ts';
 import { Wakeup } from '../wakeup.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { jsonDiff } from '@ringwatch/kernel/internal/text';
+import { jsonDiff } from '@ringwatch/kernel/text';
 import { describe, expect, test } from 'vitest';
 import { parseFieldPath, PATH_SEGMENTS_MAX, readField, writeField, type FieldPath } from './field-path.ts';
 import { findFieldType } from './field-type.ts';

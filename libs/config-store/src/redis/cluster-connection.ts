@@ -1,5 +1,5 @@
 /** The connection to a copy in one slot of a Redis Cluster (decision 0071). */
-import { SlotClient } from '@ringwatch/redis-client/internal/slot-client';
+import { SlotClient } from '@ringwatch/redis-client';
 import { decodeHashes, READ_HASHES } from '@ringwatch/redis-keyspace/internal';
 import type { CopyConnection, CopyConnectionOptions, RedisHash } from './copy-connection.ts';
 import { subscribeChannel, type Subscription } from './subscribe-channel.ts';

@@ -5,7 +5,7 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import type { Health } from '@ringwatch/consul-client';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort } from '@ringwatch/kernel';
 
 export interface Endpoint {
   /** `http`, `https`, `redis` or `rediss`. Any other scheme is probed with a TCP connection only. */

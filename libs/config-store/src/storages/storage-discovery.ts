@@ -10,8 +10,7 @@
  */
 import type { Health } from '@ringwatch/consul-client';
 import type { RegisteredService, ServiceRegistry } from '@ringwatch/consul-client/internal';
-import { Semaphore, sleep, toFault, type Clock } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import { alignedDelayMs, Semaphore, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import { abbreviateList } from '../source-status.ts';
 import { Wakeup } from '../wakeup.ts';
 import type { FollowedDocuments } from './followed-documents.ts';

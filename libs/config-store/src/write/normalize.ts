@@ -1,8 +1,7 @@
 /** Converts the notations that a write accepts to the stored form, which earlier releases also read. */
-import { normalizeAccess } from '@ringwatch/access/internal';
-import { Fault } from '@ringwatch/kernel';
-import { parseDuration } from '@ringwatch/kernel/internal/duration';
-import { parseSize } from '@ringwatch/kernel/internal/text';
+import { normalizeAccess } from '@ringwatch/access';
+import { Fault, parseDuration } from '@ringwatch/kernel';
+import { parseSize } from '@ringwatch/kernel/text';
 import { z } from 'zod';
 import { familySchema, type Family } from '../families.ts';
 

@@ -1,8 +1,6 @@
 /** The checks of a changed value that go beyond its schema. Readers never apply them. */
-import { readAccess } from '@ringwatch/access';
-import { checkNewDates, hasRoleList } from '@ringwatch/access/internal';
-import { Fault, toFault } from '@ringwatch/kernel';
-import { FEATURE_VERSIONS, type ClusterFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { checkNewDates, hasRoleList, readAccess } from '@ringwatch/access';
+import { Fault, FEATURE_VERSIONS, toFault, type ClusterFeature } from '@ringwatch/kernel';
 import { valueOf, type FamilyValue } from '../families.ts';
 import { extendedFieldsOf, version8FieldsOf } from '../rule-schema.ts';
 import type { Change } from './change.ts';
@@ -24,11 +22,11 @@ export interface AlertRuleChecks {
   hasBuckets?(): Promise<boolean>;
   /** As `isFinalised`, for version 10. If absent, the setting `promoteResourceAttributes` is refused. */
   hasPromotedAttributes?(): Promise<boolean>;
-  /** @internal As `isFinalised`, for version 11. If absent, the setting `rollupRetentionMs` is refused. */
+  /** As `isFinalised`, for version 11. If absent, the setting `rollupRetentionMs` is refused. */
   hasRollupRetention?(): Promise<boolean>;
-  /** @internal As `isFinalised`, for version 11. If absent, the settings of histograms are refused. */
+  /** As `isFinalised`, for version 11. If absent, the settings of histograms are refused. */
   hasHistograms?(): Promise<boolean>;
-  /** @internal As `isFinalised`, for version 11. If absent, the options of OTLP are refused. */
+  /** As `isFinalised`, for version 11. If absent, the options of OTLP are refused. */
   hasOtlpOptions?(): Promise<boolean>;
   /** @throws {Fault} for an invalid series selector. */
   checkSelector?(selector: string): unknown;

@@ -4,7 +4,7 @@
  * @throws {Fault} `invalid_argument` from every method.
  */
 import { Fault } from '@ringwatch/kernel';
-import { decodeText, parseJson } from '@ringwatch/kernel/internal/text';
+import { decodeText, parseJson } from '@ringwatch/kernel/text';
 
 export class Fields {
   readonly #values: ReadonlyMap<string, unknown>;

@@ -1,5 +1,5 @@
 /** Consul behind a proxy that drops bytes, with default timeouts. The tests run concurrently. */
-import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
+import { DroppingProxy } from '@ringwatch/kernel/fake';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { startConsul, testServer } from '../../../../tools/services/index.mjs';
 import { importWithBug } from '../../../../tools/services/planted-bug.mjs';

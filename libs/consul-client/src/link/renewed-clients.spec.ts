@@ -8,7 +8,7 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { Certificates, clientOptions, memberAt, serverOptions } from '@ringwatch/tls';
 import { guardedGrpc } from '@ringwatch/tls/grpc';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { certify, closeMembers, memberOf, newAuthority } from '@ringwatch/tls/internal';
+import { certify, closeMembers, memberOf, newAuthority } from '@ringwatch/tls/fake';
 
 afterAll(closeMembers);
 

@@ -1,7 +1,7 @@
 /** An ACL token in a file, which an operator may replace while the process runs. */
 import { readFile } from 'node:fs/promises';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 
 const READ_EVERY_MS = 1_000;
 

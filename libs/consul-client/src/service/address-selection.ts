@@ -4,8 +4,7 @@
  * 1. While Consul lists a usable instance, they are those of the usable instances.
  * 2. Otherwise health is no guide, and they are those of all instances that were registered since then.
  */
-import type { Clock } from '@ringwatch/kernel';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort, type Clock } from '@ringwatch/kernel';
 import type { ServiceInstance } from './instance.ts';
 import type { SavedAddresses } from './saved-addresses.ts';
 

@@ -228,7 +228,7 @@ export class ServiceRegistration {
     this.onEnd();
   }
 
-  /** @internal Stops maintaining the entry without removing it, because another process has replaced it. */
+  /** Stops maintaining the entry without removing it, because another process has replaced it. */
   abandon(): Promise<void> {
     this.#isRegistered = false;
     this.#left.clear();

@@ -10,7 +10,7 @@ export interface ServiceDefinition {
    * ID.
    */
   readonly id?: string;
-  /** @internal The id that the Nest module uses while an instance at another address has `id`. */
+  /** The id that the Nest module uses while an instance at another address has `id`. */
   readonly fallbackId?: string;
   /** Defaults to the address of the agent's node. */
   readonly address?: string;

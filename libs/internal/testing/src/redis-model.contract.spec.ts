@@ -3,12 +3,12 @@
  * including late calls from a deposed leader.
  */
 import { sameReport } from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { RedisHistory, RedisStore } from '@ringwatch/metrics-store';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import fc from 'fast-check';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { reportOf } from '@ringwatch/metrics/internal';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { VirtualTime } from './raft-simulation/virtual-time.ts';
 import { SimulatedStore } from './replica-simulation/simulated-target.ts';

@@ -1,6 +1,6 @@
 /** A model of the brokers: a partitioned log, and subscriptions to it that lag, disconnect and reset. */
 import { Fault, sleep } from '@ringwatch/kernel';
-import type { FeedEvent } from '@ringwatch/live/internal';
+import type { FeedEvent } from '@ringwatch/live';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { SampleLog } from './sample-log.suite.ts';
 import type { World } from './world.suite.ts';

@@ -1,5 +1,5 @@
 /** One gateway process: the production views, feeds and replay buffer, without sockets. */
-import { HUB_FEATURES, LiveView, ReplayBuffer, SampleSlots, type LiveHub } from '@ringwatch/live/internal';
+import { HUB_FEATURES, LiveView, ReplayBuffer, SampleSlots, type LiveHub } from '@ringwatch/live';
 import { Feed, type Brokers } from './brokers.suite.ts';
 import type { World } from './world.suite.ts';
 

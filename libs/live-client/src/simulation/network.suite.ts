@@ -1,5 +1,5 @@
 /** The network between one client and the gateways. It implements the client's I/O ports. */
-import { DatagramSender, type LiveHub, type Viewer } from '@ringwatch/live/internal';
+import { DatagramSender, type LiveHub, type Viewer } from '@ringwatch/live';
 import type { LiveClientOptions } from '../options.ts';
 import type { OpenSession, OpenSocket } from '../ports.ts';
 import type { Gateway } from './gateway.suite.ts';

@@ -1,6 +1,6 @@
 /** A model of the brokers' samples: a log with senders' retries, and streams that fail inside entries. */
 import { Fault, sleep } from '@ringwatch/kernel';
-import type { FeedEvent, FeedSeries, SampleRequest } from '@ringwatch/live/internal';
+import type { FeedEvent, FeedSeries, SampleRequest } from '@ringwatch/live';
 import type { World } from './world.suite.ts';
 
 /** The only host of each partition. */

@@ -2,8 +2,7 @@
  * Runs production clients against production hubs on virtual time. Each round injects faults while hosts
  * report. It then heals all faults and waits until every consumer agrees with the log.
  */
-import { CLOSE_FROM_BYTES, CONFLATE_FROM_BYTES } from '@ringwatch/live';
-import { REPLAY_WINDOW_MS } from '@ringwatch/live/internal';
+import { CLOSE_FROM_BYTES, CONFLATE_FROM_BYTES, REPLAY_WINDOW_MS } from '@ringwatch/live';
 import { LiveClient } from '../live-client.ts';
 import { Brokers } from './brokers.suite.ts';
 import { Consumer } from './consumer.suite.ts';

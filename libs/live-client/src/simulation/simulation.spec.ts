@@ -1,6 +1,5 @@
 /** `LIVE_SEEDS` sets the number of seeds, and `LIVE_SEED` the first one. */
-import { jsonText } from '@ringwatch/live';
-import { DatagramSender, ReplayBuffer } from '@ringwatch/live/internal';
+import { DatagramSender, jsonText, ReplayBuffer } from '@ringwatch/live';
 import { afterEach, expect, test, vi } from 'vitest';
 import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { DeliveredReports } from '../delivered-reports.ts';

@@ -1,5 +1,5 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { Totals } from '@ringwatch/top-k/internal';
+import { Totals } from '@ringwatch/top-k';
 import { expect, test } from 'vitest';
 import { emptySeries, type StepSeries } from '../engine/step-series.ts';
 import { REDUCERS } from '../engine/reductions.ts';

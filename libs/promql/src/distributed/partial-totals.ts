@@ -4,7 +4,7 @@
  * Merging changes the order of additions. A compensated sum almost never depends on that order, and two
  * bounds per step prove it: see {@link isSumUnique}.
  */
-import { Totals } from '@ringwatch/top-k/internal';
+import { Totals } from '@ringwatch/top-k';
 import type { StepSeries } from '../engine/step-series.ts';
 import { REDUCERS } from '../engine/reductions.ts';
 import { roundingError } from '../functions/statistics.ts';

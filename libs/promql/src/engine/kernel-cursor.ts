@@ -1,5 +1,5 @@
 /** Passes selected series to the kernels. Hot path: it is synchronous, and allocates nothing per series. */
-import { SampleTable, type Progress, type RangeSpec } from '@ringwatch/top-k/internal';
+import { SampleTable, type Progress, type RangeSpec } from '@ringwatch/top-k';
 import type { CounterNameCheck } from '../functions/counter-names.ts';
 import { NO_LABELS } from '../labels.ts';
 import { METRIC_NAME } from '../matcher.ts';

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { RANGE_FUNCTIONS } from '@ringwatch/top-k/internal';
+import { RANGE_FUNCTIONS } from '@ringwatch/top-k';
 import { expect, test } from 'vitest';
 import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { MemorySource } from '../memory-source.ts';

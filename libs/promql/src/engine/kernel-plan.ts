@@ -5,7 +5,7 @@ import {
   type GroupFunction,
   type RangeFunction,
   type Totals,
-} from '@ringwatch/top-k/internal';
+} from '@ringwatch/top-k';
 import { CounterNameCheck } from '../functions/counter-names.ts';
 import { slideOverHistograms } from '../functions/histogram-slider.ts';
 import { WINDOW_FUNCTIONS } from '../functions/window-functions.ts';

@@ -1,5 +1,5 @@
 /** Evaluates the aggregations that keep a running result per group, and not their input. */
-import { GROUP_FUNCTIONS, Totals } from '@ringwatch/top-k/internal';
+import { GROUP_FUNCTIONS, Totals } from '@ringwatch/top-k';
 import { Grouper } from '../labels.ts';
 import { METRIC_NAME } from '../matcher.ts';
 import type { Labels, SeriesTable } from '../series-source.ts';

@@ -1,5 +1,5 @@
 /** The aggregations that add one series after another to a running result per group. */
-import type { Totals } from '@ringwatch/top-k/internal';
+import type { Totals } from '@ringwatch/top-k';
 import { OVERFLOW_SCALE, roundingError } from '../functions/statistics.ts';
 import type { Reduction } from '../syntax/ast.ts';
 import type { StepSeries } from './step-series.ts';

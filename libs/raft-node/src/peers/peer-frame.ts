@@ -14,8 +14,7 @@
  * 2. A length above the reader's limit is rejected before any memory is allocated. The limit is
  *    {@link HELLO_BYTES_MAX} before the handshake and {@link FRAME_BYTES_MAX} after it.
  */
-import { Fault } from '@ringwatch/kernel';
-import { FrameSplitter } from '@ringwatch/kernel/internal/frames';
+import { Fault, FrameSplitter } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { ByteReader, malformed } from '../byte-reader.ts';
 import type { ByteWriter } from '../byte-writer.ts';

@@ -4,8 +4,7 @@
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { connect as connectSecurely, createServer as createSecureServer } from 'node:tls';
-import { Fault } from '@ringwatch/kernel';
-import { formatHostPort, parseHostPort } from '@ringwatch/kernel/internal/address';
+import { Fault, formatHostPort, parseHostPort } from '@ringwatch/kernel';
 import { clientOptions, guardServer, serverOptions, type Certificates } from '@ringwatch/tls';
 
 const KEEP_ALIVE_MS = 10_000;

@@ -4,7 +4,7 @@ import { MemoryHub } from '../index.ts';
 import { PeerRecorder } from './peer-recorder.suite.ts';
 import { sendSnapshot, snapshotAt, sourceOf, type CountingSource } from './peer-samples.suite.ts';
 import { afterAll, expect, test } from 'vitest';
-import { closeMembers, memberOf, newAuthority } from '@ringwatch/tls/internal';
+import { closeMembers, memberOf, newAuthority } from '@ringwatch/tls/fake';
 import { describePeerTransport, type PeerNetwork, type PeerNode } from './peer-transport.suite.ts';
 import { TcpNetwork, type TcpNode } from './tcp-network.suite.ts';
 

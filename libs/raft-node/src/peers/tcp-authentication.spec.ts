@@ -2,7 +2,7 @@ import { connect } from 'node:net';
 import { newMessage } from '@ringwatch/raft';
 import { clientOptions, type Certificates } from '@ringwatch/tls';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { closeMembers, memberOf, newAuthority } from '@ringwatch/tls/internal';
+import { closeMembers, memberOf, newAuthority } from '@ringwatch/tls/fake';
 import { appendAt, polls } from './peer-samples.suite.ts';
 import { sendAlone, TcpNetwork } from './tcp-network.suite.ts';
 

@@ -1,7 +1,7 @@
 import { newMessage } from '@ringwatch/raft';
 import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
+import { closeMembers, memberOf, newAuthority } from '@ringwatch/tls/fake';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { closeMembers, memberOf, newAuthority } from '@ringwatch/tls/internal';
 import { appendAt, polls } from './peer-samples.suite.ts';
 import { sendAlone, TcpNetwork, type TcpNode } from './tcp-network.suite.ts';
 

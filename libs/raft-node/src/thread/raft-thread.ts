@@ -146,7 +146,7 @@ export class RaftThread {
     return this.#address;
   }
 
-  /** @internal The time since the worker's last pulse. It is negative while the worker rests. */
+  /** The time since the worker's last pulse. It is negative while the worker rests. */
   get silentMs(): number {
     return machineMs() - this.#lastPulseMs;
   }

@@ -1,6 +1,6 @@
 /** The forms for a dashboard's own fields, and for its whole document. */
 import type { Dashboard, Variable } from '@ringwatch/dashboards';
-import { parseJson } from '@ringwatch/kernel/internal/text';
+import { parseJson } from '@ringwatch/kernel/text';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { SYSTEM_JOB } from '../../system/system-job.ts';

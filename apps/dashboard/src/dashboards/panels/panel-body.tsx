@@ -2,6 +2,7 @@
 import {
   appearanceOf,
   framesOf,
+  hasHistograms,
   interpolateText,
   mergeFrames,
   missingReadingOf,
@@ -12,7 +13,6 @@ import {
   type Panel,
   type Scope,
 } from '@ringwatch/dashboards';
-import { hasHistograms } from '@ringwatch/dashboards/internal/pages';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { chartedHosts } from '../../alerts/charted-hosts.ts';

@@ -7,6 +7,7 @@ import {
   referencesOf,
   refreshRange,
   secondsOf,
+  stepFor,
   undefinedVariable,
   withMacros,
   type LoadedRange,
@@ -16,7 +17,6 @@ import {
   type Scope,
   type Timing,
 } from '@ringwatch/dashboards';
-import { stepFor } from '@ringwatch/dashboards/internal/pages';
 import {
   isPartial,
   queryInstant,

@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { editableDocument } from '@ringwatch/alerting/internal';
+import { editableDocument } from '@ringwatch/alerting';
 import { ChildApp } from '@ringwatch/testing';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { configure } from '../../chaos/configuration.ts';

@@ -4,7 +4,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { METRIC_NAME } from '@ringwatch/promql';
-import { ownerOfSeries, PART_LABEL } from '@ringwatch/samples/internal';
+import { ownerOfSeries, PART_LABEL } from '@ringwatch/samples';
 import { isReportedAs, ownLabelsOf, stateOf, type Alerts, type RuleSample } from './rule-state.ts';
 import type { AlertLabels, Rule } from './rule.ts';
 

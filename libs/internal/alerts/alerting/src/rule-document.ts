@@ -2,7 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { METRIC_NAME, ParseError, selectorsOf, typeOf, type Position } from '@ringwatch/promql';
 import { listSelectors, parseBounded } from '@ringwatch/promql/internal';
-import { hasPartMatcher, PART_LABEL_PROBLEM } from '@ringwatch/samples/internal';
+import { hasPartMatcher, PART_LABEL_PROBLEM } from '@ringwatch/samples';
 import { isUnreservedKey } from './built-in-rules.ts';
 import type { AlertLabels, Rule } from './rule.ts';
 import { compileTemplate, TemplateError } from './template/template.ts';

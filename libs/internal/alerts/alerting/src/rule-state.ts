@@ -9,11 +9,10 @@
  * 4. An alert's times from the future become the time of the evaluation, so that its timers run again.
  */
 import type { Histogram } from '@ringwatch/promql/internal/histograms';
-import { alertIdOf, type StoredAlert } from '@ringwatch/cluster/internal';
-import { Fault } from '@ringwatch/kernel';
-import { isFromFuture } from '@ringwatch/kernel/internal/future';
+import { alertIdOf, type StoredAlert } from '@ringwatch/cluster';
+import { Fault, isFromFuture } from '@ringwatch/kernel';
 import { formatLabels, formatSampleValue, METRIC_NAME } from '@ringwatch/promql';
-import { namesMachine, ownerOfSeries } from '@ringwatch/samples/internal';
+import { namesMachine, ownerOfSeries } from '@ringwatch/samples';
 import type { AlertIdentity, AlertLabels, Rule } from './rule.ts';
 
 /** How long a resolved alert is retained. */
@@ -32,7 +31,7 @@ export type Alerts = ReadonlyMap<string, Alert>;
 export interface RuleSample {
   readonly labels: AlertLabels;
   readonly value: number;
-  /** @internal Set if the result is a native histogram. `value` is then its count. */
+  /** Set if the result is a native histogram. `value` is then its count. */
   readonly histogram?: Histogram | undefined;
   /** Whether the value comes from the reports of the host in `instance`. Undefined if that is unknown. */
   readonly isReported?: boolean | undefined;

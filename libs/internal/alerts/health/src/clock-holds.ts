@@ -1,5 +1,5 @@
 /** Describes holds on deletion. */
-import { HOLD_MS } from '@ringwatch/kernel/internal/guarded-clock';
+import { HOLD_MS } from '@ringwatch/kernel';
 import type { BrokerClock, BrokerEvidence } from './evidence.ts';
 
 const CONFIRM = 'ringwatch clock confirm YYYY-MM-DD';

@@ -1,5 +1,5 @@
 /** Finds the problems in a broker's view of the cluster. */
-import { ID_PREFIX_CHARS, isReplaced } from '@ringwatch/cluster/internal';
+import { ID_PREFIX_CHARS, isReplaced } from '@ringwatch/cluster';
 
 /** Brokers exchange heartbeats every second. */
 export const SILENT_MS = 3_000;

@@ -2,7 +2,7 @@ export { severityOfAlert } from './alert-severity.ts';
 export { describeBackends, withoutCredentials } from './backends.ts';
 export { CHECKS, FAILING_METRIC, READINESS } from './checks.ts';
 export { formatHolds, formatTime } from './clock-holds.ts';
-export { describeFormation, listProblems, nameOf, SILENT_MS, type ClusterState } from './cluster-problems.ts';
+export { describeFormation, listProblems, nameOf, SILENT_MS } from './cluster-problems.ts';
 export { compareViews } from './compare-views.ts';
 export type {
   Backend,
@@ -10,7 +10,6 @@ export type {
   Evidence,
   FiringAlert,
   ProcessEvidence,
-  ReadinessChecks,
   Severity,
 } from './evidence.ts';
 export { listFindings, listStartWarnings, publishChecks, type Finding } from './findings.ts';

@@ -1,7 +1,6 @@
 /** Seeded random alerts, groups and inhibition rules must give the messages of a real Alertmanager. */
 // @module-tag alertmanager
-import { Notifier, type AlertLabels } from '@ringwatch/alerting';
-import type { InhibitRule } from '@ringwatch/alerting/internal';
+import { Notifier, type AlertLabels, type InhibitRule } from '@ringwatch/alerting';
 import { randomBelow, silentLogger as logger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';

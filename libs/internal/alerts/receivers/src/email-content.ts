@@ -1,6 +1,5 @@
 /** The subject and the two bodies of an e-mail. */
-import type { AlertNotice } from '@ringwatch/alerting';
-import type { GroupMessage } from '@ringwatch/alerting/internal';
+import type { AlertNotice, GroupMessage } from '@ringwatch/alerting';
 import { escapeEntities } from './markup.ts';
 import type { Expansion, MessageTemplates } from './message-templates.ts';
 import { cutText, formatPairs, linksOf, oneLine, sectionsOf, summaryOf } from './message-text.ts';

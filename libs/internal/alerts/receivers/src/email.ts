@@ -1,6 +1,6 @@
 /** Sends messages over SMTP, with one connection per message. */
-import { Refusal, type MessageReceiver, type SendResult } from '@ringwatch/alerting/internal';
-import { tlsOptionsOf, type TlsSettings } from '@ringwatch/scrape/internal/http';
+import { Refusal, type MessageReceiver, type SendResult } from '@ringwatch/alerting';
+import { tlsOptionsOf, type TlsSettings } from '@ringwatch/scrape';
 import { emailContent, type EmailContent } from './email-content.ts';
 import { Expansion, type MessageTemplates } from './message-templates.ts';
 import { oneLine } from './message-text.ts';

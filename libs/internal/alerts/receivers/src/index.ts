@@ -1,1 +1,2 @@
-export { checkReceiversFile, Receivers, type ReceiverFlags } from './open-receivers.ts';
+export { checkReceiversFile, listHints, Receivers } from './open-receivers.ts';
+export { inspectReceiversFile, isReceiversFile } from './receivers-file.ts';

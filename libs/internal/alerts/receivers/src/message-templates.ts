@@ -1,5 +1,5 @@
 /** Expands a receiver's templates for one message. A template that fails yields the default text. */
-import { messageDataOf, type GroupMessage, type MessageTemplate } from '@ringwatch/alerting/internal';
+import { messageDataOf, type GroupMessage, type MessageTemplate } from '@ringwatch/alerting';
 import { chartUrlOf, textOf, titleOf } from './message-text.ts';
 import { findZone } from './time-zones.ts';
 

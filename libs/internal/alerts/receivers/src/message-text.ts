@@ -1,12 +1,12 @@
 /** The parts of a message that all media share. They are plain text, which each medium escapes. */
-import type { AlertNotice } from '@ringwatch/alerting';
 import {
   CHART_URL,
   commonPairs,
   DATA_MISSING,
   TOP_CONSUMER,
+  type AlertNotice,
   type GroupMessage,
-} from '@ringwatch/alerting/internal';
+} from '@ringwatch/alerting';
 
 export interface Section {
   readonly title: string;

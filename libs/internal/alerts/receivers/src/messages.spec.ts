@@ -1,4 +1,4 @@
-import { TemplateLibrary, type GroupMessage } from '@ringwatch/alerting/internal';
+import { TemplateLibrary, type GroupMessage } from '@ringwatch/alerting';
 import { expect, test } from 'vitest';
 import { emailContent } from './email-content.ts';
 import { ESCAPES } from './markup.ts';

@@ -1,5 +1,4 @@
-import { Notifier } from '@ringwatch/alerting';
-import { AlertRoutes, type MessageReceiver } from '@ringwatch/alerting/internal';
+import { AlertRoutes, Notifier, type MessageReceiver } from '@ringwatch/alerting';
 import { silentLogger as logger, type Clock } from '@ringwatch/kernel';
 import { systemClock, systemRandom as random } from '@ringwatch/kernel/system';
 import { expect, onTestFinished, test } from 'vitest';

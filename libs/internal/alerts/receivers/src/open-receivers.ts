@@ -2,10 +2,10 @@
  * The receivers of one process: those of its flags, its receivers file and its `prometheus.yml`. A file is
  * read again when it changes, and an invalid file keeps its previous receivers.
  */
-import type { Routing } from '@ringwatch/alerting/internal';
+import type { Routing } from '@ringwatch/alerting';
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
-import type { Finding, FoundAlertmanagers } from '@ringwatch/scrape/internal/prometheus';
+import { isBlankFile } from '@ringwatch/kernel/system';
+import type { Finding, FoundAlertmanagers } from '@ringwatch/scrape/prometheus';
 import { defaultHttpOf } from './post-json.ts';
 import { alertmanagersAt, webhooksAt } from './url-receivers.ts';
 import { WatchedFiles } from './watched-files.ts';
@@ -94,8 +94,7 @@ export class Receivers {
   }
 
   async #loadAlerting(path: string): Promise<void> {
-    const { discoverAlertmanagers, loadAlertingConfig } =
-      await import('@ringwatch/scrape/internal/prometheus');
+    const { discoverAlertmanagers, loadAlertingConfig } = await import('@ringwatch/scrape/prometheus');
     const sets = await loadAlertingConfig(path, this.options.env);
     this.#discovery?.abort();
     this.#discovery = new AbortController();

@@ -1,11 +1,6 @@
 /** Events for PagerDuty's Events API v2. A group of alerts is one PagerDuty alert. */
 import { hash } from 'node:crypto';
-import {
-  commonPairs,
-  formatGroup,
-  type GroupMessage,
-  type MessageReceiver,
-} from '@ringwatch/alerting/internal';
+import { commonPairs, formatGroup, type GroupMessage, type MessageReceiver } from '@ringwatch/alerting';
 import { Expansion, type MessageTemplates } from './message-templates.ts';
 import { cutText, linksOf, listValues, oneLine } from './message-text.ts';
 import { postJson, refuse, type Endpoint } from './post-json.ts';

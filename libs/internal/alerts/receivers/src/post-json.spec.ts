@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { connect } from 'node:net';
-import { Refusal } from '@ringwatch/alerting/internal';
+import { Refusal } from '@ringwatch/alerting';
 import { expect, test } from 'vitest';
 import {
   listen,

@@ -1,7 +1,7 @@
 /** Posts JSON to a receiver, and explains a refusal without revealing a secret. */
 import type { IncomingMessage } from 'node:http';
 import { escape, unescape } from 'node:querystring';
-import { Refusal, type ApiReceiver } from '@ringwatch/alerting/internal';
+import { Refusal, type ApiReceiver } from '@ringwatch/alerting';
 import {
   describeError,
   listCredentials,
@@ -9,7 +9,7 @@ import {
   readBody,
   sendRequest,
   type HttpSettings,
-} from '@ringwatch/scrape/internal/http';
+} from '@ringwatch/scrape';
 import { oneLine } from './message-text.ts';
 
 export interface Endpoint {

@@ -2,7 +2,7 @@
  * Reads the matchers of a receivers file. Like Alertmanager, it falls back to the classic syntax, in which an
  * unquoted value extends to the next comma. Silences lack that syntax, because older brokers must read them.
  */
-import { LabelFilter } from '@ringwatch/alerting/internal';
+import { LabelFilter } from '@ringwatch/alerting';
 
 /** The text between commas outside double quotes. */
 const ITEM = /(?:"(?:[^"\\]|\\.)*"?|\\[^,]|[^,])+/gs;

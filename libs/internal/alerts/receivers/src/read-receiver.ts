@@ -1,9 +1,8 @@
 /** Reads one item of `receivers`. */
-import type { Receiver } from '@ringwatch/alerting';
-import type { MessageReceiver } from '@ringwatch/alerting/internal';
-import { parseHostPort } from '@ringwatch/kernel/internal/address';
-import type { HttpSettings } from '@ringwatch/scrape/internal/http';
-import { readHttp, readTls } from '@ringwatch/scrape/internal/prometheus';
+import type { MessageReceiver, Receiver } from '@ringwatch/alerting';
+import { parseHostPort } from '@ringwatch/kernel';
+import type { HttpSettings } from '@ringwatch/scrape';
+import { readHttp, readTls } from '@ringwatch/scrape/prometheus';
 import { emailSender, TLS_MODES, type EmailSettings } from './email.ts';
 import { MARKUPS } from './markup.ts';
 import type { MessageTemplates } from './message-templates.ts';

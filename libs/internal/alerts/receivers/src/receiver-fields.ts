@@ -1,9 +1,9 @@
 /** Reads one mapping of the receivers file. Errors go to the YAML tree, and quote no possible secret. */
 import { dirname, resolve } from 'node:path';
-import type { LabelFilter } from '@ringwatch/alerting/internal';
+import type { LabelFilter } from '@ringwatch/alerting';
 import { toFault } from '@ringwatch/kernel';
 import { parseDuration } from '@ringwatch/promql';
-import { Section, type ConfigSource } from '@ringwatch/scrape/internal/prometheus';
+import { Section, type ConfigSource } from '@ringwatch/scrape/prometheus';
 import type { Entry, Fields, YamlTree } from '@ringwatch/yaml-tree';
 import type { NamedTemplate } from './message-templates.ts';
 import { hasMatchers, readMatchers } from './read-matchers.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { MessageReceiver } from '@ringwatch/alerting/internal';
+import type { MessageReceiver } from '@ringwatch/alerting';
 import { SMTPServer, type SMTPServerOptions } from 'smtp-server';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { readReceiversFile } from './receivers-file.ts';

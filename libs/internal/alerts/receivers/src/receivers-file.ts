@@ -1,16 +1,16 @@
 /** Reads the file of `--receivers`. docs/guides/notifications.md describes its format. */
 import { stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import type { Receiver } from '@ringwatch/alerting';
 import {
   compileBuiltInInhibitions,
   equalLabels,
   type InhibitRule,
   type LabelFilter,
+  type Receiver,
   type Routing,
-} from '@ringwatch/alerting/internal';
+} from '@ringwatch/alerting';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { readHttp, type Finding } from '@ringwatch/scrape/internal/prometheus';
+import { readHttp, type Finding } from '@ringwatch/scrape/prometheus';
 import { YamlTree } from '@ringwatch/yaml-tree';
 import { defaultHttpOf } from './post-json.ts';
 import { hasMatchers, readMatchers, removeBraces } from './read-matchers.ts';

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { GroupMessage, MessageReceiver } from '@ringwatch/alerting/internal';
+import type { GroupMessage, MessageReceiver } from '@ringwatch/alerting';
 import { onTestFinished } from 'vitest';
 import { readReceiversFile } from './receivers-file.ts';
 

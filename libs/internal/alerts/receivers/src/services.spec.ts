@@ -4,7 +4,7 @@
  * `sendMessage`, and Discord's "Execute Webhook".
  */
 import { readFileSync } from 'node:fs';
-import type { GroupMessage, MessageReceiver } from '@ringwatch/alerting/internal';
+import type { GroupMessage, MessageReceiver } from '@ringwatch/alerting';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { readReceiversFile } from './receivers-file.ts';

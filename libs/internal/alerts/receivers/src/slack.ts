@@ -3,7 +3,7 @@
  * services, such as Mattermost, show only `text`. Users' text is code there, because they apply Markdown and
  * mentions to all other text. A receiver with Alertmanager's fields gets an attachment instead.
  */
-import type { GroupMessage, MessageReceiver } from '@ringwatch/alerting/internal';
+import type { GroupMessage, MessageReceiver } from '@ringwatch/alerting';
 import { escapeEntities, ESCAPES, escapeSlackLabel, withoutMentions } from './markup.ts';
 import { Expansion, type MessageTemplates } from './message-templates.ts';
 import {

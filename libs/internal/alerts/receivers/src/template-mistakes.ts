@@ -1,5 +1,5 @@
 /** Checks a template when its file is read. */
-import { messageDataOf, type MessageTemplate } from '@ringwatch/alerting/internal';
+import { messageDataOf, type MessageTemplate } from '@ringwatch/alerting';
 import { findZone } from './time-zones.ts';
 
 const WRONG_NAME = /^the template ".*" is not defined|^the type (?:\[\])?template\.\w+ has no /;

@@ -1,7 +1,7 @@
 /** Reads the template files of one receivers file, and compiles the templates of its fields. */
-import { TemplateLibrary } from '@ringwatch/alerting/internal';
+import { TemplateLibrary } from '@ringwatch/alerting';
 import { toFault } from '@ringwatch/kernel';
-import { expandFiles, type Finding } from '@ringwatch/scrape/internal/prometheus';
+import { expandFiles, type Finding } from '@ringwatch/scrape/prometheus';
 import type { Entry, YamlTree } from '@ringwatch/yaml-tree';
 import type { NamedTemplate } from './message-templates.ts';
 import { findFatalMistake, listMistakes } from './template-mistakes.ts';

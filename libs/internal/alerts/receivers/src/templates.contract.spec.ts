@@ -1,8 +1,12 @@
 /** Seeded templates, template files and Slack's fields must give the messages of a real Alertmanager. */
 // @module-tag alertmanager
 import { dirname, join } from 'node:path';
-import type { AlertNotice } from '@ringwatch/alerting';
-import { TemplateLibrary, type GroupMessage, type MessageReceiver } from '@ringwatch/alerting/internal';
+import {
+  TemplateLibrary,
+  type AlertNotice,
+  type GroupMessage,
+  type MessageReceiver,
+} from '@ringwatch/alerting';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import { startAlertmanager } from '../../../../../tools/services/index.mjs';

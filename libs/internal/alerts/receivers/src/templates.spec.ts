@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { TemplateLibrary, type GroupMessage, type MessageReceiver } from '@ringwatch/alerting/internal';
+import { TemplateLibrary, type GroupMessage, type MessageReceiver } from '@ringwatch/alerting';
 import { expect, test } from 'vitest';
 import { ESCAPES } from './markup.ts';
 import { Expansion } from './message-templates.ts';

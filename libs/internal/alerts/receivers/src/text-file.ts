@@ -1,7 +1,7 @@
 /** Reads small files. No error quotes a file's content, or a path that may be a misplaced secret. */
 import { createReadStream } from 'node:fs';
 import { Fault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 
 const BYTES_MAX = 256 * 1024;
 const READ_ERRORS: Readonly<Record<string, string>> = {

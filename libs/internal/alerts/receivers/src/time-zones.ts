@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TimeZone } from '@ringwatch/alerting/internal';
+import type { TimeZone } from '@ringwatch/alerting';
 
 type Period = ReturnType<TimeZone['periodAt']>;
 

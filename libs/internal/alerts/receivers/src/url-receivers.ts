@@ -1,7 +1,7 @@
 /** The receivers that are only a URL: those of flags, and discovered Alertmanagers. */
-import type { ApiReceiver } from '@ringwatch/alerting/internal';
-import type { HttpSettings } from '@ringwatch/scrape/internal/http';
-import type { FoundAlertmanagers } from '@ringwatch/scrape/internal/prometheus';
+import type { ApiReceiver } from '@ringwatch/alerting';
+import type { HttpSettings } from '@ringwatch/scrape';
+import type { FoundAlertmanagers } from '@ringwatch/scrape/prometheus';
 import { toPost } from './post-json.ts';
 
 type Alertmanager = FoundAlertmanagers['alertmanagers'][number];

@@ -1,5 +1,5 @@
 /** Messages for a webhook that gets whole groups: Alertmanager's payload, or a body of the user's. */
-import { webhookPayloadOf, type GroupMessage, type MessageReceiver } from '@ringwatch/alerting/internal';
+import { webhookPayloadOf, type GroupMessage, type MessageReceiver } from '@ringwatch/alerting';
 import { ESCAPES, type Markup } from './markup.ts';
 import { Expansion, type NamedTemplate } from './message-templates.ts';
 import { alertsOf, cutText } from './message-text.ts';

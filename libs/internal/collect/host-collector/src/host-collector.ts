@@ -9,10 +9,9 @@
  *    (extra/series-gate.ts), and then per-core CPU time.
  */
 import { readdirSync } from 'node:fs';
-import { type Clock, type Logger } from '@ringwatch/kernel';
+import type { Check, Clock, Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';
-import type { Check } from '@ringwatch/kernel/internal/check';
 import { isBaseSeries } from './extra/base-metrics.ts';
 import { cheapSources, type Source } from './extra/cheap-sources.ts';
 import { SeriesGate } from './extra/series-gate.ts';

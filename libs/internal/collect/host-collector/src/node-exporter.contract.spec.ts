@@ -5,10 +5,15 @@
  * load. A gauge can move both ways meanwhile, so it gets a tolerance and must agree in one of many rounds.
  */
 // @module-tag node-exporter
-import { EXPORTER_ALIASES } from '@ringwatch/metrics/internal';
+import {
+  EXPORTER_ALIASES,
+  formatSeriesKey,
+  isCounter,
+  parseSeriesKey,
+  type Labels,
+} from '@ringwatch/metrics';
 import { afterAll, expect, test, vi } from 'vitest';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
-import { formatSeriesKey, isCounter, parseSeriesKey, type Labels } from '@ringwatch/metrics';
 import { startNodeExporter } from '../../../../../tools/services/index.mjs';
 import { writeTree } from './fixture-tree.suite.ts';
 import { HostCollector } from './host-collector.ts';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
+import { DroppingProxy } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import * as product from './http-client.ts';

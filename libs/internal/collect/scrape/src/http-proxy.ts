@@ -4,7 +4,7 @@ import { request as requestHttps } from 'node:https';
 import { BlockList, isIP, type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
 import { connect as connectTls } from 'node:tls';
-import { stripBrackets, type HostPort } from '@ringwatch/kernel/internal/address';
+import { stripBrackets, type HostPort } from '@ringwatch/kernel';
 
 /** Plain data. */
 export interface ProxyChoice {

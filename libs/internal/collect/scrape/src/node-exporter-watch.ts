@@ -10,10 +10,8 @@
 import { readFileSync } from 'node:fs';
 import type { Clock, Logger } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
-import { metricName } from '@ringwatch/metrics';
-import { EXPORTER_ALIASES } from '@ringwatch/metrics/internal';
-import { hostOfKey } from '@ringwatch/samples';
-import type { KeyList } from '@ringwatch/samples/internal';
+import { EXPORTER_ALIASES, metricName } from '@ringwatch/metrics';
+import { hostOfKey, type KeyList } from '@ringwatch/samples';
 import { formatJobSource, type Scraper } from './scraper.ts';
 import type { Scrape } from './target-series.ts';
 import type { Target } from './target.ts';

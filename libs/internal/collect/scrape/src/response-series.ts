@@ -2,8 +2,13 @@
  * The series of a parsed response, which serve all later responses with the same layout. They are held in a
  * few buffers, so a steady target leaves no object per series to the garbage collector.
  */
-import type { MetricMetadata } from '@ringwatch/samples';
-import { groupSamples, listKeys, type ListedSamples, type ListSpan } from '@ringwatch/samples/internal';
+import {
+  groupSamples,
+  listKeys,
+  type ListedSamples,
+  type ListSpan,
+  type MetricMetadata,
+} from '@ringwatch/samples';
 import type { ExposedSample, ExpositionFormat } from './exposition.ts';
 import type { Exposition, KeysByText, ParsedResponse } from './parse-response.ts';
 import { ResponseLayout, type LineNumbers } from './response-layout.ts';

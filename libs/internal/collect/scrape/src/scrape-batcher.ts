@@ -3,7 +3,7 @@
  * cost. A scrape after a pause is passed on at once.
  */
 import type { Clock } from '@ringwatch/kernel';
-import { countListed } from '@ringwatch/samples/internal';
+import { countListed } from '@ringwatch/samples';
 import type { Scrape } from './target-series.ts';
 
 const WAIT_MS = 1_000;

@@ -1,5 +1,5 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { groupSamples, listKeys } from '@ringwatch/samples/internal';
+import { groupSamples, listKeys } from '@ringwatch/samples';
 import { expect, test, vi } from 'vitest';
 import { ScrapeLoad } from './scrape-load.ts';
 

@@ -1,6 +1,6 @@
 /** Detects when an agent scrapes so much that its CPU time matters more than its memory. */
 import type { Clock } from '@ringwatch/kernel';
-import { countListed } from '@ringwatch/samples/internal';
+import { countListed } from '@ringwatch/samples';
 import type { Scrape } from './target-series.ts';
 
 const WINDOW_MS = 15_000;

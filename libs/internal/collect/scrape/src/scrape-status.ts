@@ -1,8 +1,7 @@
 /** The gauges that the built-in rules about scraping read. A failed discovery has no `up` series. */
 import { sleep, type Clock } from '@ringwatch/kernel';
 import { formatSeriesKey, type Labels } from '@ringwatch/metrics';
-import { HostSamples } from '@ringwatch/samples';
-import { listSamples } from '@ringwatch/samples/internal';
+import { HostSamples, listSamples } from '@ringwatch/samples';
 import type { ConfigReloader } from './prometheus/config-reloader.ts';
 import { formatJobSource, type SourceStatus } from './scraper.ts';
 import type { Scrape } from './target-series.ts';

@@ -5,7 +5,7 @@
 import { Agent, type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import { stripBrackets } from '@ringwatch/kernel/internal/address';
+import { stripBrackets } from '@ringwatch/kernel';
 
 export interface ServerNameOptions extends Pick<RequestOptions, 'servername' | 'checkServerIdentity'> {
   /** The IP address that the certificate must have. Only {@link ServerNameAgent} reads it. */

@@ -1,6 +1,5 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
-import type { HostSamples } from '@ringwatch/samples';
-import { BatchDecoder, encodeListedBatch } from '@ringwatch/samples/internal';
+import { BatchDecoder, encodeListedBatch, type HostSamples } from '@ringwatch/samples';
 import type { Scrape } from './target-series.ts';
 
 /** Returns the samples of a scrape as a broker decodes them. */

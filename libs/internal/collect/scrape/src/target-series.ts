@@ -7,14 +7,14 @@
  */
 import type { Fault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
-import type { MetricMetadata } from '@ringwatch/samples';
 import {
   groupSamples,
   listKeys,
   type ListedBatch,
   type ListedSamples,
   type ListSpan,
-} from '@ringwatch/samples/internal';
+  type MetricMetadata,
+} from '@ringwatch/samples';
 import { parseResponse, tooManySamples, type Exposition } from './parse-response.ts';
 import { countStored, numbersOf, ResponseSeries } from './response-series.ts';
 import type { ScrapePolicy, Target } from './target.ts';

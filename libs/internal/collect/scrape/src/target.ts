@@ -75,7 +75,6 @@ export interface Target {
   readonly origin?: { readonly job: string; readonly labels: Labels };
   /** If present, each scrape fails with this message, and sends no request. */
   readonly failure?: string;
-  /** @internal */
   readonly check?: Check;
 }
 

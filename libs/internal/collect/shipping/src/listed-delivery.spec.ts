@@ -4,8 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Fault, randomBelow, silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
-import { decodeSampleBatch, HostSamples } from '@ringwatch/samples';
-import { BatchDecoder, groupSamples, listKeys, listSamples, type KeyList } from '@ringwatch/samples/internal';
+import {
+  BatchDecoder,
+  decodeSampleBatch,
+  groupSamples,
+  HostSamples,
+  listKeys,
+  listSamples,
+  type KeyList,
+} from '@ringwatch/samples';
 import { expect, onTestFinished, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';

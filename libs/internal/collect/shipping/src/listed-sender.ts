@@ -7,13 +7,13 @@
  */
 import type { PushedSamples, SampleClient } from '@ringwatch/broker-client/internal';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { encodeSampleBatch } from '@ringwatch/samples';
 import {
   encodeListedBatch,
+  encodeSampleBatch,
   expandSamples,
   type KeyList,
   type ListedBatch,
-} from '@ringwatch/samples/internal';
+} from '@ringwatch/samples';
 
 export class ListedSender {
   readonly #sent = new WeakSet<KeyList>();

@@ -11,10 +11,15 @@
  * Tested by shipper.spec.ts.
  */
 import { isBaseSeries } from '@ringwatch/host-collector';
-import type { Clock, Fault } from '@ringwatch/kernel';
-import { packValues, schemaOf, valueAt, type Report, type Schema } from '@ringwatch/metrics';
-import { SOURCE_COMPLETE_METRIC } from '@ringwatch/metrics/internal';
-import type { Check } from '@ringwatch/kernel/internal/check';
+import type { Check, Clock, Fault } from '@ringwatch/kernel';
+import {
+  packValues,
+  schemaOf,
+  SOURCE_COMPLETE_METRIC,
+  valueAt,
+  type Report,
+  type Schema,
+} from '@ringwatch/metrics';
 import { LRUCache } from 'lru-cache';
 
 const RETRY_MS = 60_000;

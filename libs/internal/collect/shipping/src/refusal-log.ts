@@ -4,9 +4,8 @@
  * A conflict is a report that differs from the stored one for the same host and time. Repeated conflicts mean
  * that another machine uses the same host id. A single conflict can come from a restart within one second.
  */
-import type { Clock, Fault, Logger } from '@ringwatch/kernel';
+import type { Check, Clock, Fault, Logger } from '@ringwatch/kernel';
 import type { Labels, Report } from '@ringwatch/metrics';
-import type { Check } from '@ringwatch/kernel/internal/check';
 import { LRUCache } from 'lru-cache';
 
 export const SUMMARY_MS = 60_000;
@@ -60,10 +59,7 @@ export class RefusalLog {
     });
   }
 
-  /**
-   * Records the outcome of a batch of `size` reports.
-   * @internal
-   */
+  /** Records the outcome of a batch of `size` reports. */
   noteBatch(size: number, refusals: readonly { readonly fault: Fault }[]): void {
     // A conflict proves that a report is stored for that time.
     const lost = refusals.filter(({ fault }) => fault.reason !== CONFLICT);
@@ -71,10 +67,7 @@ export class RefusalLog {
     this.#blockage = last && describeRefusal(last.fault);
   }
 
-  /**
-   * The readiness check, which is degraded if brokers refused the whole latest batch.
-   * @internal
-   */
+  /** The readiness check, which is degraded if brokers refused the whole latest batch. */
   checkDelivery(): Check {
     if (this.#blockage === undefined) return { state: 'ok' };
     return { state: 'degraded', detail: `brokers refuse every report: ${this.#blockage}` };

@@ -4,8 +4,13 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
-import { decodeSampleBatch, HostSamples } from '@ringwatch/samples';
-import { expandSamples, listSamples, type ListedBatch } from '@ringwatch/samples/internal';
+import {
+  decodeSampleBatch,
+  expandSamples,
+  HostSamples,
+  listSamples,
+  type ListedBatch,
+} from '@ringwatch/samples';
 import { SampleBuffer } from './buffer/sample-buffer.ts';
 import { REFUSAL_SHOWN_MS, RETRY_MAX_MS, SampleShipper } from './sample-shipper.ts';
 

@@ -12,7 +12,7 @@
 import { classifyRefusal, type PushedSamples, type SampleClient } from '@ringwatch/broker-client/internal';
 import { backoffMs, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
-import { countListed, type ListedBatch } from '@ringwatch/samples/internal';
+import { countListed, type ListedBatch } from '@ringwatch/samples';
 import type { TakenRecords } from './buffer/segment-queue.ts';
 import type { SampleBuffer } from './buffer/sample-buffer.ts';
 import { ListedSender } from './listed-sender.ts';
@@ -79,7 +79,6 @@ export class SampleShipper {
   /**
    * Sends the waiting samples before a stop, within the limits of {@link SendLoop.drain}. Any failure except
    * backpressure ends it, so that unreachable brokers do not delay the stop.
-   * @internal
    */
   drain(): Promise<void> {
     return this.#loop.drain(() => this.buffer.waiting);

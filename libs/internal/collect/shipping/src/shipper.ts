@@ -107,10 +107,7 @@ export class Shipper {
     return this.#loop.settled();
   }
 
-  /**
-   * Sends the waiting reports before a stop, within the limits of {@link SendLoop.drain}.
-   * @internal
-   */
+  /** Sends the waiting reports before a stop, within the limits of {@link SendLoop.drain}. */
   drain(): Promise<void> {
     return this.#loop.drain(() => this.#buffer.waiting);
   }

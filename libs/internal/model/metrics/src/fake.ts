@@ -8,6 +8,8 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { packValues, type Report } from './report.ts';
 import { schemaOf, type Schema } from './schema.ts';
 
+export { reportOf } from './report-of.ts';
+
 const GAUGES = 20;
 const COUNTERS = 18;
 const CONSTANTS = [4, 33_554_432_000, 0, 1, 8_192, 65_535, 100, 0.25];

@@ -1,6 +1,6 @@
 export { decodeLabels, encodeLabels, sameLabels, type Labels } from './labels.ts';
 export { packValues, sameReport, toPlain, valueAt, type PlainReport, type Report } from './report.ts';
-export { DEFAULT_LIMITS, LIMITS_CEILING, SCHEMA_BYTES_MAX, type Limits } from './limits.ts';
+export { DEFAULT_LIMITS, LIMITS_CEILING, type Limits } from './limits.ts';
 export {
   queriedSeriesKey,
   bareSeriesKey,
@@ -21,7 +21,7 @@ export {
   type Schema,
 } from './schema.ts';
 export { checkHostId, checkLabels, validateReport } from './validate.ts';
-export { JsonReportDecoder, jsonShapeFault, reportOf } from './json-codec.ts';
+export { JsonReportDecoder, reportOf } from './json-codec.ts';
 export { encodeJsonReport } from './write-json.ts';
 export { columnsSchemaHash, decodeColumns, encodeColumns } from './columns-codec.ts';
 export {
@@ -31,18 +31,15 @@ export {
   toWire,
   wirePages,
   PAGE_BYTES_MAX,
-  type WireReport,
   type WireReports,
-  type WireSchema,
 } from './wire.ts';
-export { counterIncrease, counterLevel, increaseBetween } from './counter.ts';
+export { increaseBetween } from './counter.ts';
 export { DIGITS_MAX, roundToDigits } from './round.ts';
 export { MetricSelection } from './select.ts';
 export { timeUnitFault } from './time-unit.ts';
 export {
   Block,
   BLOCK_HEADER_BYTES,
-  BLOCK_VERSION,
   readLabels,
   RECORD_HEADER_BYTES,
   type BlockSchema,
@@ -57,23 +54,32 @@ export {
 } from './block/gather-block.ts';
 export { decodeBlock } from './block/decode-block.ts';
 export { encodeBlock, type KnowsSchema } from './block/write-block.ts';
-export { ReportAggregator, type AggregateOptions, type StepSamples } from './legacy/aggregate-reports.ts';
-export { isAggregation, type AggregationName } from './aggregations/aggregation-names.ts';
-export { Chunk, chunkSchemaHash, splitChunks } from './chunk/chunk.ts';
+export { AGGREGATIONS, isAggregation, type AggregationName } from './aggregations/aggregation-names.ts';
+export {
+  Chunk,
+  chunkBytes,
+  chunkSchemaHash,
+  chunkSchemaHashes,
+  declaredRows,
+  haveSameSchema,
+  OWN_COLUMNS,
+  splitChunks,
+} from './chunk/chunk.ts';
 export { openChunk, unpackReports, type UnpackOptions } from './chunk/unpack-chunk.ts';
 export { encodeChunk, encodeChunkTable } from './chunk/write-chunk.ts';
-export { cellsOf, rowsMaxOf, tabulate, type ChunkTable } from './chunk/chunk-table.ts';
+export { cellsOf, rowsMaxOf, SAMPLES_MAX, tabulate, type ChunkTable } from './chunk/chunk-table.ts';
 export { justAfter, justBefore } from './neighbour-times.ts';
-export { increaseFrom, increaseOf } from './summary/counter-stats.ts';
 export {
   countersOf,
   joinStats,
   joinSummaries,
   STATS,
+  summariseValues,
   summaryOf,
-  type Summary,
+  uniteHours,
   type SummarisedHosts,
   type SummarisedHour,
+  type Summary,
 } from './summary/summary.ts';
 export { TableHead, type SeriesLocation } from './summary/summary-table.ts';
 export {
@@ -84,11 +90,9 @@ export {
   hoursOf,
   summaryHead,
   type Hours,
-  type HourTable,
   type HostSummary,
   type Directory,
   type HostTable,
-  type WindowValues,
 } from './summary/summary-values.ts';
 export {
   mergeTotals,
@@ -98,19 +102,47 @@ export {
   type StepTotal,
   type Combiner,
 } from './aggregations/series-totals.ts';
-export { SeriesTotals, type SeriesSpan, type SeriesTotalsOptions } from './legacy/series-totals.ts';
-export { packResponse, unpackResponse, type PackedResponse } from './chunk/packed-response.ts';
+export { packResponse, unpackResponse } from './chunk/packed-response.ts';
 export {
-  askedSeriesKey,
-  answeredReports,
-  packAnswer,
-  unpackAnswer,
-  type PackedAnswer,
-  TOGETHER,
-  type Together,
-  togetherOf,
-  joinTotals,
-  countedOf,
-  countedFrom,
-  type SeriesPlace,
-} from './legacy/deprecated.ts';
+  decodeRollupRecord,
+  encodeRollupRecord,
+  rollupRecordFromJson,
+  rollupRecordToJson,
+  type JsonRollupRecord,
+  type RollupRecord,
+} from './summary/rollup-record.ts';
+export { isCanonicalSchema, upgradeMetrics, upgradeReport, upgradeSeriesKey } from './key-upgrade.ts';
+export type { BlockHint, BlockMark, ChunkRange, StoredChunks, WindowCache } from './chunk/stored-chunks.ts';
+export { ByteReader } from './chunk/byte-reader.ts';
+export { ByteWriter } from './chunk/byte-writer.ts';
+export { ROWS_MAX } from './chunk/column-format.ts';
+export { SeriesSelector } from './series-selector.ts';
+export type { Aggregation } from './aggregations/aggregation.ts';
+export { Sum } from './sum.ts';
+export { hasControls, preview, removeControls } from './plain-text.ts';
+export { fillReport } from './fill-report.ts';
+export { createRowRollup, readRow, unscaledCount } from './summary/summary-row.ts';
+export { causeOfGap, GAP_CAUSES, isRetentionGap, type GapCause } from './gap-cause.ts';
+export { readColumn } from './chunk/read-column.ts';
+export { writeColumn } from './chunk/write-column.ts';
+export {
+  ALIASES_OFF_METRIC,
+  EXPORTER_ALIASES,
+  KERNEL_FIELDS,
+  type ExporterAlias,
+} from './exporter-aliases.ts';
+export {
+  addGaugeValue,
+  addImportedSample,
+  addRollup,
+  levelOf,
+  MANY_FALLS,
+  rollupOfSample,
+  roundSums,
+  type Rollup,
+} from './summary/rollup.ts';
+export { declaredLifetime, LIFETIME_HEADER_BYTES, withChunkLifetime } from './chunk/chunk-lifetime.ts';
+export { readSharedLabels } from './block/shared-labels.ts';
+export { KeyPool } from './key-pool.ts';
+export { SOURCE_BY_METRIC, SOURCE_COMPLETE_KEYS, SOURCE_COMPLETE_METRIC } from './complete-sources.ts';
+export { ReportAggregator } from './legacy/aggregate-reports.ts';

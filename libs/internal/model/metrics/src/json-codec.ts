@@ -5,7 +5,7 @@
  * other reports of a request are still accepted.
  */
 import { Fault } from '@ringwatch/kernel';
-import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/internal/text';
+import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/text';
 import { LIMITS_CEILING, type Limits } from './limits.ts';
 import type { Labels } from './labels.ts';
 import { preview } from './plain-text.ts';

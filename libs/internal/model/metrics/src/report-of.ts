@@ -1,4 +1,5 @@
-import { packValues, schemaOf, type Report } from './index.ts';
+import { packValues, type Report } from './report.ts';
+import { schemaOf } from './schema.ts';
 
 /** A report with these metrics. */
 export function reportOf(hostId: string, timestamp: number, metrics: Record<string, number>): Report {

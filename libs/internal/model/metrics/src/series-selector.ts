@@ -1,4 +1,4 @@
-import { upgradeSeriesKey } from './legacy/legacy-keys.ts';
+import { upgradeSeriesKey } from './key-upgrade.ts';
 import { parseSeriesKey, queriedSeriesKey, type SeriesKey } from './series-key.ts';
 
 /**

@@ -47,7 +47,7 @@ export class Sum {
     this.#high = high;
   }
 
-  /** Hot path. Gives the same bits as {@link add} for each value from `from` to `to - 1`. @internal */
+  /** Hot path. Gives the same bits as {@link add} for each value from `from` to `to - 1`. */
   addAll(values: Float64Array, from: number, to: number): void {
     let high = this.#high;
     let low = this.#low;

@@ -1,6 +1,6 @@
 /** The result of decoding one request of any input format. */
 import { Fault } from '@ringwatch/kernel';
-import { preview } from '@ringwatch/metrics/internal';
+import { preview } from '@ringwatch/metrics';
 import type { MetricMetadata } from './metric-metadata.ts';
 import type { SampleBatch } from './sample-batch.ts';
 
@@ -21,13 +21,13 @@ export interface SampleRequest {
   readonly unsupportedMetrics?: Readonly<Partial<Record<UnsupportedKind, string>>>;
   /** Called for refused samples of `batch`. `position` is their start in the host, or 0 if unknown. */
   readonly onRefused?: (hostId: string, position: number, count: number) => void;
-  /** @internal The native histograms, from `HistogramWriter.finish`. The other fields cover only floats. */
+  /** The native histograms, from `HistogramWriter.finish`. The other fields cover only floats. */
   readonly histograms?: RequestHistograms | undefined;
-  /** @internal True if a key of `batch` has the label of histogram parts. Decoders check each new key. */
+  /** True if a key of `batch` has the label of histogram parts. Decoders check each new key. */
   readonly hasParts?: boolean | undefined;
 }
 
-/** @internal The counts are of histogram samples, not of their cells. */
+/** The counts are of histogram samples, not of their cells. */
 export interface RequestHistograms {
   /** Whole samples: the cells of each are consecutive, and end with its anchor. */
   readonly batch: SampleBatch;

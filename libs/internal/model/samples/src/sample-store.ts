@@ -1,6 +1,5 @@
 /** The interface between a replica and a store of samples. */
-import type { Schema } from '@ringwatch/metrics';
-import type { BlockHint } from '@ringwatch/metrics/internal';
+import type { BlockHint, Schema } from '@ringwatch/metrics';
 
 /** The outcomes of the samples of one write. */
 export interface SampleCounts {

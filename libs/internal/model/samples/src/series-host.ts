@@ -2,7 +2,7 @@
  * Assigns a series to a host. The host determines the partition, the rights, the routes and the retention of
  * the series, so this rule must never change.
  */
-import { hasControls, removeControls } from '@ringwatch/metrics/internal';
+import { hasControls, removeControls } from '@ringwatch/metrics';
 import { shortenHost } from './shorten-host.ts';
 
 /** Returns the value of a series' label, or undefined or '' if the series lacks it. */

@@ -1,5 +1,4 @@
-import { encodeChunk, packValues, schemaOf } from '@ringwatch/metrics';
-import { declaredRows } from '@ringwatch/metrics/internal';
+import { declaredRows, encodeChunk, packValues, schemaOf } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { ChunkTable, type ChunkRun } from './chunk-table.ts';

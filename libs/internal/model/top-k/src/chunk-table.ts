@@ -19,7 +19,7 @@ export interface ChunkRun {
   readonly start: number;
   readonly end: number;
   readonly now: number;
-  /** @internal True if another table has verified the checksums of these bytes. */
+  /** True if another table has verified the checksums of these bytes. */
   readonly isVerified?: boolean;
 }
 

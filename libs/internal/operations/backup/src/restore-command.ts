@@ -1,5 +1,5 @@
 /** `ringwatch store restore`: opens a plain or an incremental backup, and restores it where the flags say. */
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { readUnfinishedRestore, type BrokerApi } from '@ringwatch/operator-client';
 import { openBackup, partsIn } from './backup/backup-folder.ts';
 import {

@@ -3,7 +3,7 @@
  * by every run, until the operator deletes the certificate.
  */
 import { Fault } from '@ringwatch/kernel';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { machinesWith, type Inventory } from './inventory/inventory.ts';
 import type { OutputFolder } from './output-folder.ts';
 import { certificateFolderOf, listHolders, type Holder } from './secrets/certificates.ts';

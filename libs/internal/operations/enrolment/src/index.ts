@@ -1,11 +1,10 @@
-export { JOIN_PATHS, type HostGrant } from './join-protocol.ts';
+export type { HostGrant } from './join-protocol.ts';
 export { packAgent } from './server/agent-package.ts';
 export { ClosedEnrolment } from './server/closed-enrolment.ts';
 export {
   checkJoinRole,
   Enrolment,
   JOIN_LIFETIME_MS,
-  type EnrolmentOptions,
   type JoinInvitation,
   type JoinSettings,
 } from './server/enrolment.ts';

@@ -1,5 +1,5 @@
 /** The addresses of a launched system's listeners, on loopback or with `--listen`. */
-import { formatHostPort, isWildcard } from '@ringwatch/kernel/internal/address';
+import { formatHostPort, isWildcard } from '@ringwatch/kernel';
 import type { ListenOption } from './listen/listen-option.ts';
 import { isExposed, type Ports } from './ports.ts';
 

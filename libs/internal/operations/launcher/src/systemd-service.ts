@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { EXIT, Failure } from '@ringwatch/operator-client';
 import { readLastStart } from './folder/last-start.ts';
 import { readRunningRecord } from './folder/running-record.ts';

@@ -1,7 +1,7 @@
 /** The file that marks a data folder whose restore has written the server's files, but not the rest. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { identifyProcess, isProcessAlive } from '@ringwatch/kernel/internal/process-identity';
+import { identifyProcess, isProcessAlive } from '@ringwatch/kernel/system';
 
 export interface UnfinishedRestore {
   /** The path of the marker. */

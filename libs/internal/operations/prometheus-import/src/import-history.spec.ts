@@ -1,8 +1,7 @@
 /** Seeded imports that crash, and resume hours later. Every sample must stay stored or be in a rollup. */
 import { randomBelow } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
-import { decodeSampleBatch } from '@ringwatch/samples';
-import { DAY_MS, HOUR_MS, RollupPage, samplesWithin } from '@ringwatch/samples/internal';
+import { DAY_MS, decodeSampleBatch, HOUR_MS, RollupPage, samplesWithin } from '@ringwatch/samples';
 import { expect, test, vi } from 'vitest';
 import { importWithBug, type PlantedBug } from '../../../../../tools/services/planted-bug.mjs';
 import * as library from './index.ts';

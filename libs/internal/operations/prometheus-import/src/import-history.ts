@@ -7,7 +7,7 @@
  * 3. A read covers one instance, so that a broker receives the series of a host together, as it stores them.
  */
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
-import { DAY_MS, dayStartMs, HOUR_MS, hourStartMs, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { DAY_MS, dayStartMs, HOUR_MS, hourStartMs, ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import type { ImportWriter } from './import-writer.ts';
 import type { PrometheusSource } from './prometheus-source.ts';
 import type { TimeRange } from './remote-read.ts';

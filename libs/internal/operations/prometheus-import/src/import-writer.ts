@@ -1,18 +1,20 @@
 /** Writes the series of one read as samples or as rollups, in requests of a bounded size. */
 import { sleep, toFault, type Clock, type Fault } from '@ringwatch/kernel';
-import { isCounter } from '@ringwatch/metrics';
-import type { RollupRecord } from '@ringwatch/metrics/internal';
-import { encodeSampleBatch, SampleBatch, splitSamples, type MetricMetadata } from '@ringwatch/samples';
+import { isCounter, type RollupRecord } from '@ringwatch/metrics';
 import {
   appendSamples,
   checkRollupKey,
+  encodeSampleBatch,
   HostAnchors,
   recordOfPage,
   RollupDay,
   roundSums,
+  SampleBatch,
   samplesWithin,
+  splitSamples,
+  type MetricMetadata,
   type Rollup,
-} from '@ringwatch/samples/internal';
+} from '@ringwatch/samples';
 import type { SourceSeries } from './prometheus-source.ts';
 
 export interface WriteResult {

@@ -4,7 +4,7 @@
  * second sample for each interval.
  */
 import { formatSeriesKey } from '@ringwatch/metrics';
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 
 export interface RangeQuery {
   readonly expression: string;

@@ -3,8 +3,13 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { parseSelector, type Matcher } from '@ringwatch/promql';
 import { decodeXorChunk, XOR_ENCODING, type ChunkedSeries } from '@ringwatch/remote-read';
-import { hostOfSeries, mergeSeries, type MetricMetadata, type SampleSeries } from '@ringwatch/samples';
-import { samplesWithin } from '@ringwatch/samples/internal';
+import {
+  hostOfSeries,
+  mergeSeries,
+  samplesWithin,
+  type MetricMetadata,
+  type SampleSeries,
+} from '@ringwatch/samples';
 import { YamlTree } from '@ringwatch/yaml-tree';
 import { BOUND_LABELS, BoundSpellings, type ListLiveMetrics } from './bound-spellings.ts';
 import { RemoteReader, type TimeRange } from './remote-read.ts';

@@ -3,7 +3,7 @@
  * `Date.parse` gives it, because dropping its rule would lock a client out, and causes a warning.
  */
 import { Fault } from '@ringwatch/kernel';
-import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/internal/text';
+import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/text';
 import type { AccessDocument } from './rule-format.ts';
 
 /** Returns a warning for each date of a valid document whose meaning is in doubt. */

@@ -6,7 +6,7 @@
  *    a secret in the wrong place and `/readyz` shows the error.
  */
 import { Fault, toFault } from '@ringwatch/kernel';
-import { ISO_TIME_EXAMPLE, parseJson, type JsonLimits } from '@ringwatch/kernel/internal/text';
+import { ISO_TIME_EXAMPLE, parseJson, type JsonLimits } from '@ringwatch/kernel/text';
 import { dateWarnings } from './access-dates.ts';
 import { isRecord, normalizeAccess } from './normalize-access.ts';
 import { PATTERNS_MAX } from './host-scope.ts';

@@ -1,6 +1,6 @@
 export { readAccess } from './access-document.ts';
 export { AccessRules, checkRight, SKEW_SECONDS, type Claims, type Identity } from './access-rules.ts';
-export { RIGHTS, type Need, type Right } from './rights.ts';
+export { coversFamily, RIGHTS, type Need, type Right } from './rights.ts';
 export type { AccessDocument, IssuerRule, RoleLimits, TokenRule } from './rule-format.ts';
 export { HostScope, PATTERNS_MAX } from './host-scope.ts';
 export {
@@ -21,4 +21,10 @@ export {
   TOKEN_BYTES,
   type TokenParts,
 } from './token.ts';
-export { hashOf, isSigned, Meter, partsOf, sessionKeysText, tokenIn, tokenOf } from './legacy/deprecated.ts';
+export { checkNewDates } from './access-dates.ts';
+export { createTokenRule, DEFAULT_ROLES } from './new-rules.ts';
+export { normalizeAccess } from './normalize-access.ts';
+export { claimValues, DEFAULT_CLAIM, findIssuer, isSameIssuer } from './claims.ts';
+export type { OidcGrant } from './oidc-grant.ts';
+export { hasRoleList } from './role-order.ts';
+export { SESSION_LIFETIME_MS, SignOuts, type SignOut } from './sign-outs.ts';

@@ -1,5 +1,5 @@
 /** Converts unambiguous spellings in access rules to the canonical form, which every release reads. */
-import { parseIsoTime } from '@ringwatch/kernel/internal/text';
+import { parseIsoTime } from '@ringwatch/kernel/text';
 
 type Convert = (value: unknown) => unknown;
 

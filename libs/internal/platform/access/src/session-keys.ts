@@ -11,7 +11,7 @@
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { assert, Fault } from '@ringwatch/kernel';
-import { parseJson } from '@ringwatch/kernel/internal/text';
+import { parseJson } from '@ringwatch/kernel/text';
 
 /** A user of an OIDC issuer. The current rules map it to a role on every request. */
 export interface Account {

@@ -7,6 +7,8 @@ import { TIMER_MAX_MS, type Clock } from './clock.ts';
 import type { Logger } from './logger.ts';
 import type { Random } from './random.ts';
 
+export { DroppingProxy } from './dropping-proxy.ts';
+
 interface Timer {
   readonly atMs: number;
   readonly order: number;

@@ -15,7 +15,7 @@ import { decodeText } from './text/decode-text.ts';
 const READ_EVERY_MS = 1_000;
 const REFRESH_GAP_MS = 100;
 
-export interface FollowedFilesOptions<T> {
+export interface PolledFilesOptions<T> {
   readonly paths: readonly string[];
   /** @param before the value in force, if any. @throws if the files are invalid. */
   readonly parse: (texts: readonly string[], before: T | undefined) => T;
@@ -27,7 +27,7 @@ export interface FollowedFilesOptions<T> {
 }
 
 export class PolledFiles<T> {
-  readonly #options: FollowedFilesOptions<T>;
+  readonly #options: PolledFilesOptions<T>;
   readonly #listeners = new Set<(current: T) => void>();
   /** The file contents behind the current value. */
   #loaded: string;
@@ -42,7 +42,7 @@ export class PolledFiles<T> {
   #nextRefreshAtMs = -Infinity;
 
   /** @throws if a file cannot be read, decoded or parsed. */
-  constructor(options: FollowedFilesOptions<T>) {
+  constructor(options: PolledFilesOptions<T>) {
     this.#options = options;
     const texts = options.paths.map((path) => decodeText(readFileSync(path), { source: path }));
     this.#loaded = JSON.stringify(texts);

@@ -12,7 +12,10 @@ import type { Random } from './random.ts';
 
 export { acquireFileLock } from './file-lock.ts';
 export { Handshakes } from './handshakes.ts';
-export { FollowedFiles, type FollowedFilesOptions } from './followed-files.ts';
+export { PolledFiles } from './polled-files.ts';
+export { identifyProcess, isProcessAlive } from './process-identity.ts';
+export { reachableAddress, chooseExternalAddress, listOwnAddresses } from './reachable-address.ts';
+export { isBlankFile } from './blank-file.ts';
 
 /** The system clock: `Date.now`, `performance.now` and `setTimeout`. */
 export const systemClock: Clock = {

@@ -1,8 +1,8 @@
 /** The requests to an OIDC issuer: discovery, and the authorization code flow with PKCE. */
 import { readFile } from 'node:fs/promises';
-import { isSameIssuer, type OidcGrant } from '@ringwatch/access/internal';
+import { isSameIssuer, type OidcGrant } from '@ringwatch/access';
 import { Fault, type Clock } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import * as oidc from 'openid-client';
 import { AUTH_METHODS, type AuthMethod } from './auth-methods.ts';
 

@@ -7,8 +7,7 @@
  *
  * Tested by apps/e2e/src/access/sign-in.e2e.spec.ts.
  */
-import type { IssuerRule } from '@ringwatch/access';
-import { DEFAULT_CLAIM, type OidcGrant } from '@ringwatch/access/internal';
+import { DEFAULT_CLAIM, type IssuerRule, type OidcGrant } from '@ringwatch/access';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Challenge, OidcClient } from './oidc-client.ts';
 import { causeOf, explainFailure } from './sign-in-errors.ts';

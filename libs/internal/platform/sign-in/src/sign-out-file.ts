@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import type { SignOut, SignOuts } from '@ringwatch/access/internal';
+import type { SignOut, SignOuts } from '@ringwatch/access';
 import type { Logger } from '@ringwatch/kernel';
 import { replaceFile, systemClock } from '@ringwatch/kernel/system';
 

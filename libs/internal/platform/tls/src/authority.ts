@@ -26,14 +26,15 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509';
-import { Fault } from '@ringwatch/kernel';
-import { stripBrackets } from '@ringwatch/kernel/internal/address';
+import { Fault, stripBrackets } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { readPem, type CertificateTexts } from './certificate-set.ts';
 import { CERTIFICATE_FILES } from './certificates.ts';
 import { hostLimitUris } from './host-limit.ts';
 import { ALGORITHM, pemOf, serialNumber } from './key-material.ts';
 import { uriOf, type TlsMember } from './tls-member.ts';
+
+export { createPinnedCertificate, type PinnedCertificate } from './pinned-certificate.ts';
 
 export const DAYS_DEFAULT = 90;
 const AUTHORITY_DAYS = 3_650;
@@ -86,11 +87,6 @@ export class CertificateAuthority {
     return CertificateAuthority.open(folder);
   }
 
-  /** @deprecated Use {@link create}. */
-  static found(folder: string, cluster: string): Promise<CertificateAuthority> {
-    return CertificateAuthority.create(folder, cluster);
-  }
-
   /** Opens an existing CA. @throws {Fault} `not_found` if `folder` has none. */
   static async open(folder: string): Promise<CertificateAuthority> {
     const [certificate, key] = [CERTIFICATE_FILES.ca, KEY_NAME].map((name) => {
@@ -119,7 +115,6 @@ export class CertificateAuthority {
    * Extends the validity of a self-signed CA that cannot issue a certificate now, because it expires soon or
    * was created under a wrong clock. The key stays, so peers with the earlier certificate accept new ones.
    * @returns the earlier validity, or undefined if nothing was changed.
-   * @internal
    */
   static async extend(folder: string): Promise<Lifetime | undefined> {
     const { certificate, issuer, key } = await CertificateAuthority.open(folder);
@@ -251,14 +246,3 @@ function toAltName(value: string): { readonly type: 'dns' | 'ip'; readonly value
     reason: 'bad_address',
   });
 }
-
-/** @deprecated Use {@link rotateCaKey}. */
-export const replaceKey = rotateCaKey;
-/** @deprecated Use {@link CertificateAuthority}. */
-export const Authority = CertificateAuthority;
-/** @deprecated Use {@link CertificateAuthority}. */
-export type Authority = CertificateAuthority;
-/** @deprecated Use {@link CertificateSubject}. */
-export type Applicant = CertificateSubject;
-/** @deprecated Use {@link RotationStep}. */
-export type ReplaceStep = RotationStep;

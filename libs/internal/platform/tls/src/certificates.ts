@@ -1,6 +1,6 @@
 /**
  * A process's certificates, loaded from a folder with `ca.pem`, `certificate.pem` and `key.pem`. To renew
- * them, overwrite the files; {@link FollowedFiles} reloads them.
+ * them, overwrite the files; {@link PolledFiles} reloads them.
  *
  * 1. The three files are loaded together, and only if they are consistent.
  * 2. A process keeps its identity: a renewed certificate for another member is refused.
@@ -9,7 +9,7 @@
  */
 import { join } from 'node:path';
 import { Fault, silentLogger, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { FollowedFiles } from '@ringwatch/kernel/system';
+import { PolledFiles } from '@ringwatch/kernel/system';
 import { checkCertificates, type CertificateSet } from './certificate-set.ts';
 import { uriOf } from './tls-member.ts';
 
@@ -32,7 +32,7 @@ export interface CertificatesOptions {
 export class Certificates {
   readonly folder: string;
   readonly #options: CertificatesOptions;
-  readonly #files: FollowedFiles<CertificateSet>;
+  readonly #files: PolledFiles<CertificateSet>;
   #refusals = 0;
   /** The reasons logged since `#loggedSinceMs`. */
   readonly #logged = new Set<string>();
@@ -42,7 +42,7 @@ export class Certificates {
     this.folder = folder;
     this.#options = options;
     const { ca, certificate, key } = CERTIFICATE_FILES;
-    this.#files = new FollowedFiles({
+    this.#files = new PolledFiles({
       ...options,
       paths: [ca, certificate, key].map((name) => join(folder, name)),
       parse: (texts, before) => this.#parse(texts, before),

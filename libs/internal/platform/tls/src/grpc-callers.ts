@@ -15,6 +15,4 @@ export interface GrpcCallers {
   readonly guests?: ServerInterceptor | undefined;
   /** Notified, by peer address, when a token client's call is accepted or refused. */
   readonly observer?: Pick<PendingConnections, 'accept' | 'refuse'>;
-  /** @deprecated Use `observer`, in which `letIn` is named `accept`. */
-  readonly waiting?: { letIn(peer: string): void; refuse(peer: string): void };
 }

@@ -14,9 +14,8 @@ import {
   ServerInterceptingCall,
   type ServerInterceptor,
 } from '@grpc/grpc-js';
-import { TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
-import { parseHostPort, stripBrackets } from '@ringwatch/kernel/internal/address';
-import { FollowedFiles } from '@ringwatch/kernel/system';
+import { parseHostPort, stripBrackets, TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
+import { PolledFiles } from '@ringwatch/kernel/system';
 import type { Certificates } from './certificates.ts';
 import type { GrpcCallers } from './grpc-callers.ts';
 import { authorizeMemberCall } from './member-calls.ts';
@@ -24,7 +23,8 @@ import { certifiedUntil, clientOptions, serverOptions, watchHandshakes } from '.
 import type { Role } from './tls-member.ts';
 import { PendingConnections } from './pending-connections.ts';
 
-export type { GrpcCallers, RolesOf } from './grpc-callers.ts';
+export { authorizeMemberSocket } from './member-calls.ts';
+export { tunnelAllChannels } from './tunnelled-credentials.ts';
 
 /** After a restart, a whole fleet connects at once. A thread completes about this many in their timeout. */
 const HANDSHAKES_MAX = 2_048;
@@ -114,7 +114,7 @@ export function tokenCredentials({
 }: TokenClientOptions): ChannelCredentials {
   const paths = [tokenFile, ...(authority === undefined ? [] : [authority])];
   const parse = ([token = '', ca]: readonly string[]) => ({ token: token.trim(), ca });
-  const files = new FollowedFiles({ paths, parse, ...options });
+  const files = new PolledFiles({ paths, parse, ...options });
   const calls = CallCredentials.createFromMetadataGenerator((_options, answer) => {
     const metadata = new Metadata();
     metadata.set('authorization', `Bearer ${files.current.token}`);
@@ -198,7 +198,7 @@ class ReloadingChannelCredentials extends ChannelCredentials {
 
 /** Rejects calls from unauthorized peers and from members with the wrong role, before reading a message. */
 function authorizeCalls(certificates: Certificates, callers: GrpcCallers): ServerInterceptor {
-  const { guests, waiting, observer = observerOf(waiting) } = callers;
+  const { guests, observer } = callers;
   return (method, call) => {
     const { path } = method;
     // Undefined unless TLS has verified the certificate against the CA.
@@ -246,12 +246,3 @@ function authorizeTokenClient(
       }),
   });
 }
-
-function observerOf(waiting: GrpcCallers['waiting']): GrpcCallers['observer'] {
-  return waiting && { accept: (peer) => waiting.letIn(peer), refuse: (peer) => waiting.refuse(peer) };
-}
-
-/** @deprecated Use {@link tokenCredentials}. */
-export const guestCredentials = tokenCredentials;
-/** @deprecated Use {@link TokenClientOptions}. */
-export type GuestOptions = TokenClientOptions;

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { CertificateSubject } from './authority.ts';
-import { newAuthority } from './certified-members.ts';
+import { newAuthority } from './fake.ts';
 import { hostLimitIn } from './host-limit.ts';
 import { memberIn } from './tls-member.ts';
 

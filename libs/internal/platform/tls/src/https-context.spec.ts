@@ -6,7 +6,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { expect, onTestFinished, test } from 'vitest';
 import { writeCertificates } from './authority.ts';
 import { Certificates } from './certificates.ts';
-import { certify, newAuthority } from './certified-members.ts';
+import { certify, newAuthority } from './fake.ts';
 import { httpsOf, type HttpsOptions } from './process-certificates.ts';
 
 const authority = await newAuthority();

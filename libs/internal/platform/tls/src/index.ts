@@ -1,4 +1,4 @@
-export { CERTIFICATE_FILES, Certificates, type CertificatesOptions } from './certificates.ts';
+export { CERTIFICATE_FILES, Certificates } from './certificates.ts';
 export { checkCertificates, type CertificateSet, type CertificateTexts } from './certificate-set.ts';
 export { hostLimitIn } from './host-limit.ts';
 export {
@@ -8,15 +8,6 @@ export {
   memberAt,
   serverOptions,
   peerRefusal,
-  certificateRefusal,
-  watchHandshakes,
-  type ExpectedPeer,
 } from './mutual-tls.ts';
-export {
-  httpsOf,
-  processCertificates,
-  type CertifiedProcess,
-  type HttpsOptions,
-} from './process-certificates.ts';
-export { addressesIn, memberIn, ROLES, uriOf, type Role, type TlsMember } from './tls-member.ts';
-export { strangerAt, strangerIn, type Expected } from './legacy/deprecated.ts';
+export { httpsOf, processCertificates } from './process-certificates.ts';
+export { addressesIn, memberIn, ROLES, uriOf, type Role } from './tls-member.ts';

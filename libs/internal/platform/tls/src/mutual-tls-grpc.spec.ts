@@ -16,7 +16,7 @@ import { writeCertificates, type CertificateAuthority } from './authority.ts';
 import { channelCredentials, guardedGrpc, serverCredentials } from './grpc.ts';
 import { clientOptions, serverOptions } from './mutual-tls.ts';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { closeMembers, memberOf, newAuthority } from './certified-members.ts';
+import { closeMembers, memberOf, newAuthority } from './fake.ts';
 
 const bytes = (value: Buffer): Buffer => value;
 const codec = {
@@ -89,17 +89,14 @@ test('unauthorized clients and servers with the wrong role are refused', async (
   expect(await call(channelCredentials(agent, ['gateway']))).toMatch(/^14: .*not gateway/);
 });
 
-test.each<[string, (notify: (peer: string) => void) => GrpcCallers]>([
-  ['observer', (accept) => ({ observer: { accept, refuse: () => undefined } })],
-  ['the deprecated waiting', (letIn) => ({ waiting: { letIn, refuse: () => undefined } })],
-])('%s is notified of an accepted call without a certificate', async (_title, callersOf) => {
+test('the observer is notified of an accepted call without a certificate', async () => {
   const accepted: string[] = [];
   const open = new Server();
   const echo = (_call: unknown, respond: (error: null, reply: Buffer) => void): void =>
     respond(null, Buffer.from('ok'));
   open.addService({ echo: { path: '/s/echo', ...codec } }, { echo });
   const callers: GrpcCallers = {
-    ...callersOf((peer) => void accepted.push(peer)),
+    observer: { accept: (peer) => void accepted.push(peer), refuse: () => undefined },
     guests: (_method, inner) => new ServerInterceptingCall(inner),
   };
   const port = await promisify(open.bindAsync.bind(open))('127.0.0.1:0', serverCredentials(broker, callers));

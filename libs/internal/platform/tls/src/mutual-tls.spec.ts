@@ -5,7 +5,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { Certificates, clientOptions, guardServer, serverOptions } from './index.ts';
 import { writeCertificates, type CertificateAuthority } from './authority.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { certify, closeMembers, memberOf, newAuthority } from './certified-members.ts';
+import { certify, closeMembers, memberOf, newAuthority } from './fake.ts';
 
 const DAY_MS = 86_400_000;
 const asBroker = { roles: ['broker'] } as const;

@@ -1,6 +1,6 @@
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
-import { certify, newAuthority } from './certified-members.ts';
+import { certify, newAuthority } from './fake.ts';
 import { processCertificates, type CertifiedProcess } from './process-certificates.ts';
 
 const HOUR_MS = 3_600_000;

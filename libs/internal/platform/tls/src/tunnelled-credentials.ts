@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import { ChannelCredentials, experimental } from '@grpc/grpc-js';
-import type { HostPort } from '@ringwatch/kernel/internal/address';
+import type { HostPort } from '@ringwatch/kernel';
 
 type ConnectorArguments = Parameters<ChannelCredentials['_createSecureConnector']>;
 type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;

@@ -1,5 +1,5 @@
 /** The front end of the YAML library: line ends, the depth limit, and errors with a line and a remedy. */
-import { findPasteError } from '@ringwatch/kernel/internal/text';
+import { findPasteError } from '@ringwatch/kernel/text';
 import { Composer, LineCounter, Parser, visit, type CST, type Document, type YAMLError } from 'yaml';
 import { lenientTokens } from './lenient-tokens.ts';
 

@@ -1,5 +1,5 @@
 /** Reads YAML as Prometheus does: every scalar is text, and aliases and merge keys are resolved. */
-import { findPasteError } from '@ringwatch/kernel/internal/text';
+import { findPasteError } from '@ringwatch/kernel/text';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, visit, type Document, type Node } from 'yaml';
 import { parseDocuments, type LineError } from './parse-yaml.ts';
 

@@ -1,5 +1,5 @@
 /** Converts the attributes of resources and data points to labels. */
-import { DELTA, TEMPORALITY_LABEL } from '@ringwatch/samples/internal';
+import { DELTA, TEMPORALITY_LABEL } from '@ringwatch/samples';
 import type { AnyValue, KeyValue } from './messages.ts';
 import { labelNameOf } from './names.ts';
 

@@ -1,6 +1,6 @@
 /** Decodes the JSON encoding of an export request, which follows protobuf's JSON mapping. */
 import { Fault } from '@ringwatch/kernel';
-import { decodeText, parseJson, type JsonLimits } from '@ringwatch/kernel/internal/text';
+import { decodeText, parseJson, type JsonLimits } from '@ringwatch/kernel/text';
 import { OTLP_LIMITS, tooDeep } from './limits.ts';
 import {
   isMessage,

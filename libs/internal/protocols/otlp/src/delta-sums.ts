@@ -4,8 +4,7 @@
  * writes the same samples at any broker.
  */
 import { addHistograms, type Histogram } from '@ringwatch/promql/internal/histograms';
-import type { HostSamples } from '@ringwatch/samples';
-import { fitHistogram, type HistogramLimits } from '@ringwatch/samples/internal';
+import { fitHistogram, type HistogramLimits, type HostSamples } from '@ringwatch/samples';
 
 export class FloatDeltas {
   /** By timestamp and key, the position of each sample in its host. */

@@ -1,6 +1,10 @@
 /** Collects the exponential histograms of one request. */
-import { RequestBudget } from '@ringwatch/samples';
-import { HistogramWriter, type HistogramLimits, type RequestHistograms } from '@ringwatch/samples/internal';
+import {
+  HistogramWriter,
+  RequestBudget,
+  type HistogramLimits,
+  type RequestHistograms,
+} from '@ringwatch/samples';
 import { HistogramDeltas, type HistogramSample } from './delta-sums.ts';
 import { createZeroHistogram, toHistogram } from './exponential-point.ts';
 import type { DataPoint } from './messages.ts';

@@ -1,7 +1,6 @@
 /** Handles a decoded export request: translates it, writes it, and builds the response with its warnings. */
 import type { Clock } from '@ringwatch/kernel';
-import type { SampleRequest } from '@ringwatch/samples';
-import type { HistogramLimits } from '@ringwatch/samples/internal';
+import type { HistogramLimits, SampleRequest } from '@ringwatch/samples';
 import { ConcurrentWriters, type ReadValues } from './concurrent-writers.ts';
 import type { ExportRequest } from './messages.ts';
 import { ResourceCollisions, type Collision } from './resource-collisions.ts';

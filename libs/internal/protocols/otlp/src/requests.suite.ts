@@ -1,7 +1,6 @@
 /** Builds export requests in both encodings for the specs. */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import type { SampleRequest } from '@ringwatch/samples';
-import { DEFAULT_HISTOGRAM_LIMITS } from '@ringwatch/samples/internal';
+import { DEFAULT_HISTOGRAM_LIMITS, type SampleRequest } from '@ringwatch/samples';
 import {
   isMessage,
   MESSAGES,

@@ -5,11 +5,11 @@ import {
   hostOfSeries,
   RequestBudget,
   SampleBatch,
+  type HistogramLimits,
   type MetricMetadata,
   type SampleRequest,
   type UnsupportedKind,
 } from '@ringwatch/samples';
-import type { HistogramLimits } from '@ringwatch/samples/internal';
 import {
   exportLabel,
   labelsOf,

@@ -13,7 +13,6 @@ export {
   encodeReadRequest,
   READ_REQUEST_BYTES_MAX,
   type ReadQuery,
-  type ReadRequest,
   type ResponseType,
 } from './read-request.ts';
 export {

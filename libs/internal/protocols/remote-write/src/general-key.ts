@@ -1,8 +1,7 @@
 /** The general path for a series: it decodes each label, accepts every valid name, and explains a refusal. */
 import { isUtf8 } from 'node:buffer';
 import { Fault } from '@ringwatch/kernel';
-import { formatSeriesKey } from '@ringwatch/metrics';
-import { hasControls, preview } from '@ringwatch/metrics/internal';
+import { formatSeriesKey, hasControls, preview } from '@ringwatch/metrics';
 import { keyTooLongFault, SAMPLE_KEY_BYTES_MAX } from '@ringwatch/samples';
 import { SPAN, type LabelSpans } from './label-spans.ts';
 

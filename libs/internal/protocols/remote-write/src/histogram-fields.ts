@@ -3,7 +3,7 @@
  * reader, so that a malformed histogram does not affect the floats of its series.
  */
 import { Fault } from '@ringwatch/kernel';
-import type { HistogramWriter } from '@ringwatch/samples/internal';
+import type { HistogramWriter } from '@ringwatch/samples';
 import { checkHistogram } from './check-histogram.ts';
 import { ProtoReader } from './proto-reader.ts';
 import { readHistogram } from './read-histogram.ts';

@@ -1,8 +1,7 @@
 /** Fuzzes the decoding of histograms against a model, and proves with planted bugs that it finds them. */
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import type { SampleRequest } from '@ringwatch/samples';
-import { joinParts, listHistograms, parsePartKey } from '@ringwatch/samples/internal';
+import { joinParts, listHistograms, parsePartKey, type SampleRequest } from '@ringwatch/samples';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';

@@ -1,5 +1,5 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { DEFAULT_HISTOGRAM_LIMITS, parsePartKey } from '@ringwatch/samples/internal';
+import { DEFAULT_HISTOGRAM_LIMITS, parsePartKey } from '@ringwatch/samples';
 import { describe, expect, test } from 'vitest';
 import {
   cellsOf,

@@ -1,16 +1,15 @@
 /** Collects the series of one request. Both protocol versions read into it. */
 import { Fault } from '@ringwatch/kernel';
-import { metricName } from '@ringwatch/metrics';
-import { preview } from '@ringwatch/metrics/internal';
+import { metricName, preview } from '@ringwatch/metrics';
 import {
   hostOfSeries,
+  isPartKey,
   RequestBudget,
   SAMPLE_KEY_BYTES_MAX,
   SampleBatch,
   type MetricMetadata,
   type SampleRequest,
 } from '@ringwatch/samples';
-import { isPartKey } from '@ringwatch/samples/internal';
 import type { Fingerprint } from './fingerprint.ts';
 import { describeLabels, generalKeyOf, type Refusal } from './general-key.ts';
 import type { HistogramFields } from './histogram-fields.ts';

@@ -9,7 +9,7 @@
  *
  * Tested by series-cache.spec.ts.
  */
-import type { FindKey } from '@ringwatch/samples/internal';
+import type { FindKey } from '@ringwatch/samples';
 import { LANES } from './fingerprint.ts';
 
 export interface SeriesCacheLimits {

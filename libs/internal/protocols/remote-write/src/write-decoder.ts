@@ -1,6 +1,5 @@
 import type { Clock } from '@ringwatch/kernel';
-import type { SampleRequest } from '@ringwatch/samples';
-import { HistogramWriter, type FindKey, type HistogramLimits } from '@ringwatch/samples/internal';
+import { HistogramWriter, type FindKey, type HistogramLimits, type SampleRequest } from '@ringwatch/samples';
 import { Fingerprint } from './fingerprint.ts';
 import { HistogramFields } from './histogram-fields.ts';
 import { LabelSpans } from './label-spans.ts';

@@ -1,6 +1,6 @@
 /** The HTTP rules of remote_write: content negotiation, and the status and headers of a response. */
 import { Fault } from '@ringwatch/kernel';
-import { preview } from '@ringwatch/metrics/internal';
+import { preview } from '@ringwatch/metrics';
 import type { SampleRequest } from '@ringwatch/samples';
 
 export type WriteVersion = 1 | 2;

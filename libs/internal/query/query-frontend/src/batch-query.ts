@@ -1,7 +1,7 @@
 /** Prepares one query of a batch, with the validation and the response body of its GET route. */
 import type { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
-import { parseTime } from '@ringwatch/kernel/internal/text';
+import { parseTime } from '@ringwatch/kernel/text';
 import { jsonText } from '@ringwatch/live';
 import type { z } from 'zod';
 import { checkQuery } from './typed/check-query.ts';

@@ -1,6 +1,6 @@
 /** Reads the parameters of a Prometheus API request, in the formats that Prometheus accepts. */
 import { Fault } from '@ringwatch/kernel';
-import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/internal/text';
+import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/text';
 import { parseDuration } from '@ringwatch/promql';
 
 const DECIMAL = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;

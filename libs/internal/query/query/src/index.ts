@@ -1,10 +1,7 @@
 export { ChunkCache } from './port/local/chunk-cache.ts';
 export { LocalReader } from './port/local/local-reader.ts';
-export type { HostedPartitions } from './port/read-barrier.ts';
 export type { PartitionReader } from './port/partition-reader.ts';
-export type { ReadCall } from './port/read-frames.ts';
-export type { PartitionStatus } from './port/status-batch.ts';
-export { readPartitionStatus, type PartitionStatuses } from './port/partition-statuses.ts';
+export { readPartitionStatus } from './port/partition-statuses.ts';
 export { queryEvents, resultEvents } from './service/query-events.ts';
 export { callRuleQuery, serveRuleQuery } from './port/routing/peer-rule-query.ts';
 export { servePeerRead } from './port/routing/peer-source.ts';

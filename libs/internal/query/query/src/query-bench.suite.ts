@@ -5,12 +5,18 @@ import { QueryRequest } from '@ringwatch/contracts';
 import { xxh32 } from '@ringwatch/hash-ring';
 import { Fault, silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { encodeChunk, packValues, schemaOf, splitChunks, type Labels, type Report } from '@ringwatch/metrics';
-import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
-import type { Missing } from '@ringwatch/replica';
-import { MemoryTarget } from '@ringwatch/replica/fake';
-import type { SampleStore, Target } from '@ringwatch/replica/internal';
-import { FakeTarget, makeLocal, PartitionBench } from '@ringwatch/replica/internal/fake';
+import {
+  encodeChunk,
+  packValues,
+  schemaOf,
+  splitChunks,
+  type ChunkRange,
+  type Labels,
+  type Report,
+  type StoredChunks,
+} from '@ringwatch/metrics';
+import type { Missing, SampleStore, Target } from '@ringwatch/replica';
+import { FakeTarget, makeLocal, MemoryTarget, PartitionBench } from '@ringwatch/replica/fake';
 import { MemoryPages } from '@ringwatch/samples';
 import { onTestFinished } from 'vitest';
 import { RemoteReader } from './port/legacy/remote-reader.suite.ts';

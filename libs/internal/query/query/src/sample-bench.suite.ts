@@ -2,8 +2,7 @@
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { MemorySource } from '@ringwatch/promql';
 import { NO_BUCKETS, type Histogram } from '@ringwatch/promql/internal/histograms';
-import { hostOfSeries, SampleBatch } from '@ringwatch/samples';
-import { splitHistogram } from '@ringwatch/samples/internal';
+import { hostOfSeries, SampleBatch, splitHistogram } from '@ringwatch/samples';
 import type { QueryBench } from './query-bench.suite.ts';
 
 type Value = number | 'stale';

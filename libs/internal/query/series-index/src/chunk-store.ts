@@ -7,7 +7,7 @@
  *
  * The series of one scrape or report have equal stamps, and then share a clock. Hot path.
  */
-import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
+import { ByteReader, ByteWriter } from '@ringwatch/metrics';
 import { COLUMN_VALUES_MAX, readDeltaColumn, writeDeltaColumn } from './delta-column.ts';
 import type { SampleList } from './sample-buffer.ts';
 

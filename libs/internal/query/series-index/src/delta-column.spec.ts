@@ -1,5 +1,5 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
+import { ByteReader, ByteWriter } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { COLUMN_VALUES_MAX, readDeltaColumn, writeDeltaColumn } from './delta-column.ts';
 

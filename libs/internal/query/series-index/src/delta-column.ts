@@ -6,7 +6,7 @@
  *
  * A residual is a delta minus the smallest delta, divided by 2^shift. Hot path.
  */
-import { readColumn, writeColumn, type ByteReader, type ByteWriter } from '@ringwatch/metrics/internal';
+import { readColumn, writeColumn, type ByteReader, type ByteWriter } from '@ringwatch/metrics';
 
 export const COLUMN_VALUES_MAX = 128;
 

@@ -1,5 +1,5 @@
 export { WINDOW_MS } from './chunk-store.ts';
-export { listValues, type ListingFilter } from './label-listing.ts';
+export { listValues } from './label-listing.ts';
 export { Origin, PartitionHead } from './partition-head.ts';
 export { SampleBuffer, type Samples, type TimeSpan } from './sample-buffer.ts';
 export { Selector, type Steps } from './selector.ts';

@@ -1,5 +1,4 @@
-import type { Receiver } from '@ringwatch/alerting';
-import { LabelFilter, listTestWarnings, ReceiverTester } from '@ringwatch/alerting/internal';
+import { LabelFilter, listTestWarnings, ReceiverTester, type Receiver } from '@ringwatch/alerting';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';

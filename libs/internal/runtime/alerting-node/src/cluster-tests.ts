@@ -1,6 +1,6 @@
 /** Sends a test message from every broker and gateway, because any of them may have to send an alert. */
 import type { MethodDefinition } from '@grpc/grpc-js';
-import { untested, type ProcessTest, type ReceiverTester } from '@ringwatch/alerting/internal';
+import { untested, type ProcessTest, type ReceiverTester } from '@ringwatch/alerting';
 import { faultOfGrpc } from '@ringwatch/broker-client';
 import type { PeerChannels } from '@ringwatch/cluster-node';
 import {

@@ -2,12 +2,13 @@
 import {
   builtInRulesEvery,
   DEFAULT_ALERTS_MAX,
+  describeProblems,
+  heartbeatRule,
   rulesOf,
   type KeyedRuleDocument,
   type Rule,
   type RuleSource,
 } from '@ringwatch/alerting';
-import { describeProblems, heartbeatRule } from '@ringwatch/alerting/internal';
 import type { ConfigReader } from '@ringwatch/config-store';
 import { sleep, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';

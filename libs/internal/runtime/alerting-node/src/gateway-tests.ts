@@ -1,5 +1,5 @@
 /** Passes tests of receivers to the gateways that watch this broker, and collects their results. */
-import { untested, type ProcessTest } from '@ringwatch/alerting/internal';
+import { untested, type ProcessTest } from '@ringwatch/alerting';
 import { Fault, type Clock } from '@ringwatch/kernel';
 
 /** Longer than the timeout of any receiver. */

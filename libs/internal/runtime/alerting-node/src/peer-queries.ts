@@ -1,10 +1,9 @@
 /** Connects both sides of `RuleService.RunQuery` to this broker's peers and query thread. */
 import type { MethodDefinition } from '@grpc/grpc-js';
-import type { RunRuleQuery } from '@ringwatch/alerting';
-import type { RulePeers, RuleQuery, RuleQueryResult } from '@ringwatch/alerting/internal';
+import type { RulePeers, RuleQuery, RuleQueryResult, RunRuleQuery } from '@ringwatch/alerting';
 import { peerStream } from '@ringwatch/broker-client/internal';
 import type { ControlGroup, PeerChannels } from '@ringwatch/cluster-node';
-import { rulePeersOf } from '@ringwatch/cluster/internal';
+import { rulePeersOf } from '@ringwatch/cluster';
 import { PACKAGE, packageDefinition, type ReadFrame } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { callRuleQuery, serveRuleQuery } from '@ringwatch/query';

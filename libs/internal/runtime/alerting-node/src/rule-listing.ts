@@ -4,13 +4,18 @@
 import { promisify } from 'node:util';
 import { constants, gzip } from 'node:zlib';
 import { HostScope, PATTERNS_MAX } from '@ringwatch/access';
-import { encodeRules, NOT_DURABLE, type RuleEvaluator } from '@ringwatch/alerting';
-import { LISTING_BYTES_MAX, type AlertRoutes, type SilenceIndex } from '@ringwatch/alerting/internal';
+import {
+  encodeRules,
+  LISTING_BYTES_MAX,
+  NOT_DURABLE,
+  type AlertRoutes,
+  type RuleEvaluator,
+  type SilenceIndex,
+} from '@ringwatch/alerting';
 import { MESSAGE_BYTES_MAX } from '@ringwatch/broker-client';
 import type { ControlGroup } from '@ringwatch/cluster-node';
 import type { GetRulesReply, GetRulesRequest } from '@ringwatch/contracts';
-import { Fault, type Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { Fault, hasFeature, type Clock } from '@ringwatch/kernel';
 import type { LeaderClient } from './leader-client.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { Silence } from '@ringwatch/cluster/internal';
+import type { Silence } from '@ringwatch/cluster';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { SilenceBackup } from './silence-backup.ts';

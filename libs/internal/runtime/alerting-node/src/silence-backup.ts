@@ -1,10 +1,9 @@
 /** Reads and restores the silences of a backup, through any broker. */
-import { checkSilence } from '@ringwatch/alerting/internal';
+import { checkSilence } from '@ringwatch/alerting';
 import type { ControlGroup } from '@ringwatch/cluster-node';
-import type { Silence } from '@ringwatch/cluster/internal';
+import type { Silence } from '@ringwatch/cluster';
 import type { SilencesReply } from '@ringwatch/contracts';
-import type { Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature, type Clock } from '@ringwatch/kernel';
 import type { LeaderClient } from './leader-client.ts';
 
 const LIST_TIMEOUT_MS = 5_000;

@@ -4,10 +4,9 @@
  */
 import { Fault, type Logger } from '@ringwatch/kernel';
 import { Block, encodeBlock, type Labels, type Report, type Schema } from '@ringwatch/metrics';
-import { coversKey, Mask, toKeySelectors, type KeySelectors } from '@ringwatch/partition/internal/tombstones';
+import { coversKey, Mask, toKeySelectors, type KeySelectors } from '@ringwatch/partition';
 import { parseSelector } from '@ringwatch/promql';
-import { HostSamples } from '@ringwatch/samples';
-import { parsePartKey, refusePartMatchers } from '@ringwatch/samples/internal';
+import { HostSamples, parsePartKey, refusePartMatchers } from '@ringwatch/samples';
 import { LRUCache } from 'lru-cache';
 import type { Checked } from './request-writer.ts';
 

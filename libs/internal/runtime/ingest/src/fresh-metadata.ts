@@ -3,7 +3,7 @@
  * every request, which would otherwise reach every partition each time.
  */
 import type { Clock } from '@ringwatch/kernel';
-import { hasControls } from '@ringwatch/metrics/internal';
+import { hasControls } from '@ringwatch/metrics';
 import type { MetricMetadata } from '@ringwatch/samples';
 import { LRUCache } from 'lru-cache';
 

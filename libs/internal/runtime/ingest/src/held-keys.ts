@@ -1,4 +1,4 @@
-import type { FindKey } from '@ringwatch/samples/internal';
+import type { FindKey } from '@ringwatch/samples';
 import type { IngestPartitions } from './ports.ts';
 
 /** Lets the cache of a decoder share the key strings of this broker's replicas, instead of copying them. */

@@ -1,19 +1,24 @@
 /** The write path over one in-memory partition with limits, which checks each log entry for torn samples. */
 import { Fault, silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
-import { PartitionState, readEntry } from '@ringwatch/partition';
-import { gatherSeries, type SampleGroup, type SeriesTable } from '@ringwatch/partition/internal';
+import {
+  gatherSeries,
+  PartitionState,
+  readEntry,
+  type SampleGroup,
+  type SeriesTable,
+} from '@ringwatch/partition';
 import { NO_BUCKETS, type Histogram } from '@ringwatch/promql/internal/histograms';
-import { EntryCache } from '@ringwatch/replica';
-import { PartitionReplica, SeriesBudget } from '@ringwatch/replica/internal';
-import { DISCARDED_SAMPLES, FakeTarget, MemoryLog } from '@ringwatch/replica/internal/fake';
-import { SampleBatch, type SampleRequest } from '@ringwatch/samples';
+import { EntryCache, PartitionReplica, SeriesBudget } from '@ringwatch/replica';
+import { DISCARDED_SAMPLES, FakeTarget, MemoryLog } from '@ringwatch/replica/fake';
 import {
   DEFAULT_HISTOGRAM_LIMITS,
   HistogramWriter,
   joinParts,
   parsePartKey,
-} from '@ringwatch/samples/internal';
+  SampleBatch,
+  type SampleRequest,
+} from '@ringwatch/samples';
 import { createIngest, type CreateIngestOptions } from './create-ingest.ts';
 import type { FairIngest } from './fair-ingest.ts';
 import type { SampleOrigin } from './ingest.ts';

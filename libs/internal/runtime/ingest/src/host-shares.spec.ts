@@ -1,7 +1,7 @@
 /** One sender's hosts exhaust neither the memory nor the hourly quota of new hosts. */
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { Fault } from '@ringwatch/kernel';
-import { estimateHostBytes, HostOwners } from '@ringwatch/replica/internal';
+import { estimateHostBytes, HostOwners } from '@ringwatch/replica';
 import { SampleBatch } from '@ringwatch/samples';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { seedList } from '../../../../../tools/services/seeds.mjs';

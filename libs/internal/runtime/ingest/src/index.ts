@@ -1,5 +1,5 @@
 export { CommitTick } from './commit-tick.ts';
-export { createIngest, type CreateIngestOptions, type WritePath } from './create-ingest.ts';
+export { createIngest } from './create-ingest.ts';
 export { bytesOf, FairIngest } from './fair-ingest.ts';
 export { renameForeignHosts } from './foreign-hosts.ts';
 export { findHeldKeys } from './held-keys.ts';
@@ -9,7 +9,7 @@ export { toItemFault } from './item-fault.ts';
 export { LeaderCheck, submitChecked, submitSamplesChecked } from './leader-checks.ts';
 export type { SampleResult } from './sample-writer.ts';
 export { SystemIngest } from './system-ingest.ts';
-export type { IngestPartitions, IngestSettings, IngestState } from './ports.ts';
+export type { IngestPartitions } from './ports.ts';
 export {
   countLive,
   ReporterLimits,

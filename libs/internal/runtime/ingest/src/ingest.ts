@@ -69,7 +69,7 @@ export interface SampleOrigin {
   readonly isDerived?: boolean;
   /** History of any age. An expired sample is accepted, because it may have to create its host. */
   readonly isBackfill?: boolean;
-  /** @internal The series of a backup or an export of ringwatch, which may be parts of histograms. */
+  /** The series of a backup or an export of ringwatch, which may be parts of histograms. */
   readonly isExported?: boolean;
 }
 

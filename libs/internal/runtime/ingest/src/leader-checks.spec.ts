@@ -1,8 +1,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { Block, encodeBlock, packValues } from '@ringwatch/metrics';
-import { ReportStatus } from '@ringwatch/partition';
-import { SCHEMAS_BYTES_MAX } from '@ringwatch/partition/internal';
-import { SeriesBudget } from '@ringwatch/replica/internal';
+import { ReportStatus, SCHEMAS_BYTES_MAX } from '@ringwatch/partition';
+import { SeriesBudget } from '@ringwatch/replica';
 import { afterEach, expect, test } from 'vitest';
 import { Ingest } from './ingest.ts';
 import { LeaderCheck, submitChecked, submitSamplesChecked } from './leader-checks.ts';

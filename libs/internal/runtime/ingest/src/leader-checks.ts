@@ -5,8 +5,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { Schema, Selection } from '@ringwatch/metrics';
 import { ReportStatus, type HostRecord, type PartitionState } from '@ringwatch/partition';
-import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
-import type { ReplicaWriter } from '@ringwatch/replica/internal';
+import type { Outcome, ReplicaWriter, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import { submitOwnMetadata } from './metadata-owners.ts';
 
 /** The bits of a request for checks. */

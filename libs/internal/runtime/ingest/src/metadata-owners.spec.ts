@@ -1,5 +1,5 @@
 import { HostScope } from '@ringwatch/access';
-import { METADATA_MAX } from '@ringwatch/partition/internal';
+import { METADATA_MAX } from '@ringwatch/partition';
 import { SampleBatch } from '@ringwatch/samples';
 import { expect, onTestFinished, test } from 'vitest';
 import { createIngest } from './create-ingest.ts';

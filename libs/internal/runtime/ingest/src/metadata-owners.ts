@@ -6,8 +6,7 @@
  *
  * The log does not record senders, so the ownership ends with the leader's process.
  */
-import type { PartitionState } from '@ringwatch/partition';
-import { METADATA_MAX } from '@ringwatch/partition/internal';
+import { METADATA_MAX, type PartitionState } from '@ringwatch/partition';
 import type { SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import type { MetricMetadata } from '@ringwatch/samples';
 

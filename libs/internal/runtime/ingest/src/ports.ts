@@ -1,8 +1,7 @@
 /** The interfaces that the write path needs from its host process. */
 import type { Limits, Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
-import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
-import type { ReportState, SeriesBudget } from '@ringwatch/replica/internal';
+import type { Outcome, ReportState, SampleOutcome, SampleWrite, SeriesBudget } from '@ringwatch/replica';
 
 /** The part of a partition's replicated state that admission checks read. */
 export type IngestState = Pick<PartitionState, 'timeMs' | 'hosts' | 'series'> & ReportState;
@@ -28,7 +27,7 @@ export interface IngestPartitions {
     readonly acceptsSamples: boolean;
     /** True once the cluster version allows long keys and host ids of imported series. */
     readonly acceptsLongSeries?: boolean | undefined;
-    /** @internal True once the cluster version allows native histograms, and reserves their label. */
+    /** True once the cluster version allows native histograms, and reserves their label. */
     readonly acceptsHistograms?: boolean | undefined;
     /** As `submit`, for samples. */
     submitSamples(partition: number, write: SampleWrite, checks: number): Promise<SampleOutcome>;

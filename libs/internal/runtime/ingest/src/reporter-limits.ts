@@ -80,7 +80,7 @@ export class ReporterLimits {
   }
 
   /**
-   * @internal Charges histograms, as one sample each, to the rate that the client's floats leave.
+   * Charges histograms, as one sample each, to the rate that the client's floats leave.
    * @returns false, and charges nothing, if the client is more than `aheadMsMax` ahead of its limit.
    */
   takeHistograms(reporter: Reporter, count: number, aheadMsMax: number): boolean {

@@ -8,11 +8,10 @@
  * Tested by ingest.spec.ts and leader-checks.spec.ts.
  */
 import type { LogPosition } from '@ringwatch/contracts';
-import { Fault, SYSTEM_HOST_PREFIX, toFault } from '@ringwatch/kernel';
-import { UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
+import { Fault, SYSTEM_HOST_PREFIX, toFault, UNKNOWN_CLIENT } from '@ringwatch/kernel';
 import { selectRecords, type Block, type Schema } from '@ringwatch/metrics';
 import { ReportStatus, statusFault } from '@ringwatch/partition';
-import { ReportQuota, schemasFullFault } from '@ringwatch/replica/internal';
+import { ReportQuota, schemasFullFault } from '@ringwatch/replica';
 import { CheckStatus, LeaderCheck } from './leader-checks.ts';
 import type { IngestPartitions, IngestState } from './ports.ts';
 

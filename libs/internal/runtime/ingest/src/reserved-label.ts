@@ -3,10 +3,8 @@
  * version that stores histograms. Tested by reserved-label.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
-import type { Schema } from '@ringwatch/metrics';
-import { preview } from '@ringwatch/metrics/internal';
-import { HostSamples } from '@ringwatch/samples';
-import { isPartKey, reservedLabelFault } from '@ringwatch/samples/internal';
+import { preview, type Schema } from '@ringwatch/metrics';
+import { HostSamples, isPartKey, reservedLabelFault } from '@ringwatch/samples';
 import type { Checked } from './request-writer.ts';
 import type { SampleRefusals } from './sample-refusals.ts';
 

@@ -2,8 +2,7 @@
  * Returns restored results of rules to their reporting hosts. A backup has only the labels of a series, from
  * which decoders assign it like an imported series. Tested by series-claims.spec.ts.
  */
-import { SampleBatch } from '@ringwatch/samples';
-import { labelLookupOf, ownerOfSeries } from '@ringwatch/samples/internal';
+import { labelLookupOf, ownerOfSeries, SampleBatch } from '@ringwatch/samples';
 import type { KnownMachines } from './known-machines.ts';
 
 /** A restore sends reports before samples, so the reporting hosts are known. */

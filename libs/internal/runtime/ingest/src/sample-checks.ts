@@ -1,9 +1,7 @@
 /** Validates the hosts, key sizes and timestamps of decoded samples. Tested by sample-writer.spec.ts. */
 import { Fault, isSystemHost } from '@ringwatch/kernel';
-import { checkHostId, DEFAULT_LIMITS, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
-import { preview } from '@ringwatch/metrics/internal';
-import { HostSamples, keyTooLongFault, SAMPLE_KEY_BYTES_MAX } from '@ringwatch/samples';
-import { isShortenedHost } from '@ringwatch/samples/internal';
+import { checkHostId, DEFAULT_LIMITS, LIMITS_CEILING, preview, type Limits } from '@ringwatch/metrics';
+import { HostSamples, isShortenedHost, keyTooLongFault, SAMPLE_KEY_BYTES_MAX } from '@ringwatch/samples';
 import type { IngestSettings } from './ports.ts';
 import { reservedHostFault, type HostPolicy } from './request-writer.ts';
 import type { SampleRefusals } from './sample-refusals.ts';

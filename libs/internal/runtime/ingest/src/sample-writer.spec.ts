@@ -1,8 +1,7 @@
 import { HostScope } from '@ringwatch/access';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import type { SampleOutcome, SampleWrite } from '@ringwatch/replica';
-import { SeriesBudget } from '@ringwatch/replica/internal';
+import { SeriesBudget, type SampleOutcome, type SampleWrite } from '@ringwatch/replica';
 import { hostOfSeries, SampleBatch, type SampleRequest } from '@ringwatch/samples';
 import { expect, onTestFinished, test } from 'vitest';
 import { createIngest } from './create-ingest.ts';

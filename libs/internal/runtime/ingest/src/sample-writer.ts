@@ -12,13 +12,14 @@
  */
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import {
+  countHistograms,
   splitSamples,
   type HostSamples,
   type MetricMetadata,
+  type RequestHistograms,
   type SamplePortion,
   type SampleRequest,
 } from '@ringwatch/samples';
-import { countHistograms, type RequestHistograms } from '@ringwatch/samples/internal';
 import { FreshMetadata } from './fresh-metadata.ts';
 import { KnownMachines } from './known-machines.ts';
 import { HOST_UNKNOWN, LeaderCheck } from './leader-checks.ts';
@@ -39,7 +40,7 @@ export interface SampleResult {
   /** The fault of the first refused series. A retry would be refused too. */
   readonly firstFault?: Fault | undefined;
   /**
-   * @internal The outcome of `SampleRequest.histograms`, in histogram samples. It includes the samples that
+   * The outcome of `SampleRequest.histograms`, in histogram samples. It includes the samples that
    * the `HistogramWriter` refused. The other fields cover only floats.
    */
   readonly histograms?: Omit<SampleResult, 'histograms'> | undefined;

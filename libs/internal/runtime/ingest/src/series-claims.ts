@@ -3,9 +3,15 @@
  * owner of a series, but queries and alerts identify a series by `instance` and `job`.
  */
 import { Fault, isSystemHost } from '@ringwatch/kernel';
-import { preview } from '@ringwatch/metrics/internal';
-import { HostSamples, type LabelLookup } from '@ringwatch/samples';
-import { labelLookupOf, ownerOfSeries, REPORT_JOB, SYSTEM_JOB } from '@ringwatch/samples/internal';
+import { preview } from '@ringwatch/metrics';
+import {
+  HostSamples,
+  labelLookupOf,
+  ownerOfSeries,
+  REPORT_JOB,
+  SYSTEM_JOB,
+  type LabelLookup,
+} from '@ringwatch/samples';
 import type { KnownMachines } from './known-machines.ts';
 import type { SampleRefusals } from './sample-refusals.ts';
 

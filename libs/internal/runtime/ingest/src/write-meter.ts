@@ -7,11 +7,9 @@
  * Tested by write-meter.spec.ts.
  */
 import type { HostLoad, SenderLoad } from '@ringwatch/contracts/internal/load';
-import type { Clock } from '@ringwatch/kernel';
-import { RecentCounts, type CountedRow } from '@ringwatch/kernel/internal/recent-counts';
+import { RecentCounts, type Clock, type CountedRow } from '@ringwatch/kernel';
 import type { Block } from '@ringwatch/metrics';
-import type { HostSamples } from '@ringwatch/samples';
-import { countHistograms } from '@ringwatch/samples/internal';
+import { countHistograms, type HostSamples } from '@ringwatch/samples';
 import { senderOf, type Checked, type HostPolicy } from './request-writer.ts';
 
 export const METERED_SENDERS_MAX = 20_000;

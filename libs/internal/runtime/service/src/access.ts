@@ -16,16 +16,17 @@ import type { IncomingHttpHeaders } from 'node:http';
 import {
   AccessRules,
   checkRight,
+  extractToken,
+  findIssuer,
   isJwt,
   parseToken,
-  extractToken,
   type Identity,
   type IssuerRule,
   type Need,
+  type OidcGrant,
 } from '@ringwatch/access';
-import { findIssuer, type OidcGrant } from '@ringwatch/access/internal';
 import { assert, Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { PolledFiles } from '@ringwatch/kernel/internal/polled-files';
+import { PolledFiles } from '@ringwatch/kernel/system';
 import { AccessLog, type LoggedClient } from './access-log.ts';
 import { readAccount } from './account-sign-in.ts';
 import { ConfiguredRules, type RulesSource } from './configured-rules.ts';

@@ -1,6 +1,12 @@
 /** Turns the tokens of an OIDC sign-in into the account that a session records. */
-import type { Account, Claims, IssuerRule } from '@ringwatch/access';
-import { claimValues, DEFAULT_CLAIM, type OidcGrant } from '@ringwatch/access/internal';
+import {
+  claimValues,
+  DEFAULT_CLAIM,
+  type Account,
+  type Claims,
+  type IssuerRule,
+  type OidcGrant,
+} from '@ringwatch/access';
 import { Fault } from '@ringwatch/kernel';
 
 /** Verifies a JWT against the access rules. Without an audience, any is accepted. */

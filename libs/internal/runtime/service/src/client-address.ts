@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 import { forwarded } from '@fastify/forwarded';
-import { isLoopback } from '@ringwatch/kernel/internal/address';
+import { isLoopback } from '@ringwatch/kernel';
 
 const FORWARDED_CHARS_MAX = 4_096;
 

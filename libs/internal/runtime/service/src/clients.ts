@@ -1,6 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import type { Identity, Need } from '@ringwatch/access';
-import { coversFamily } from '@ringwatch/access/internal';
+import { coversFamily, type Identity, type Need } from '@ringwatch/access';
 import type { Access } from './access.ts';
 import { TrustedProxies } from './client-address.ts';
 

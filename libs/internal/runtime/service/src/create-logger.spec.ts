@@ -3,7 +3,7 @@ import { closeSync, constants, mkdtempSync, openSync, read, readFileSync, rmSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { isLoopback } from '@ringwatch/kernel/internal/address';
+import { isLoopback } from '@ringwatch/kernel';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createLogger, LOG_BUFFER_BYTES_MAX } from './create-logger.ts';
 

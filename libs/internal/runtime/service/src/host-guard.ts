@@ -4,8 +4,7 @@
  * listener accepts only loopback names, and those of `--allowed-hosts`.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { Fault } from '@ringwatch/kernel';
-import { isLoopback, stripBrackets, toCanonicalHost } from '@ringwatch/kernel/internal/address';
+import { Fault, isLoopback, stripBrackets, toCanonicalHost } from '@ringwatch/kernel';
 import { isHostName } from './config/common-fields.ts';
 
 /** These need no URL parser. */

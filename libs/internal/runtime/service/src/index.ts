@@ -1,76 +1,59 @@
-export {
-  startProcess,
-  runService,
-  EXIT_UNAVAILABLE,
-  logListening,
-  type ServiceProcess,
-  type StartProcessOptions,
-} from './start-process.ts';
-export { Access, IN_CONFIGURATION, RIGHTS_CHANGED, type AccessOptions } from './access.ts';
+export { logListening, refuseToRun, runService, startProcess, type ServiceProcess } from './start-process.ts';
+export { Access, IN_CONFIGURATION, RIGHTS_CHANGED } from './access.ts';
 export { Clients } from './clients.ts';
 export { Sessions } from './sessions.ts';
 export type { Https } from './https.ts';
 export { widenWindows } from './widen-windows.ts';
-export { sortByUtilization, publishLimitUses, type LimitUse } from './limit-uses.ts';
-export { preferMemory, preferSpeed, releaseStartMemory } from './v8-memory.ts';
+export { sortByUtilization, publishLimitUses } from './limit-uses.ts';
+export {
+  enableCompilers,
+  preferMemory,
+  preferSpeed,
+  releaseMemory,
+  releaseStartMemory,
+} from './v8-memory.ts';
 export { hostRefusal } from './host-guard.ts';
-export { isLocalPeer, isNetwork, peerOf, TrustedProxies, type PeerSocket } from './client-address.ts';
-export { CONNECTIONS_MAX, Connections, SERVER_OPTIONS, type ConnectionsOptions } from './connections.ts';
-export { answerClientError } from './client-error.ts';
+export { isLocalPeer, isNetwork, peerOf, TrustedProxies } from './client-address.ts';
+export { Connections, SERVER_OPTIONS, type ConnectionsOptions } from './connections.ts';
+export { parseConfig, redactConfig } from './config/load-config.ts';
 export {
-  loadConfig,
-  parseConfig,
-  redactConfig,
-  EXIT_CONFIG,
-  type LoadConfigOptions,
-  type ConfigOutcome,
-} from './config/load-config.ts';
-export {
+  advertiseField,
   commonFields,
   consulTokenFields,
+  durationMsField,
+  hostPortField,
   parsedField,
   portField,
   urlsField,
-  durationMsField,
-  LOG_LEVELS,
 } from './config/common-fields.ts';
-export {
-  describeConfig,
-  type ConfigField,
-  type ConfigSchema,
-  type FieldKind,
-} from './config/config-field.ts';
-export {
-  createLogger,
-  FLUSH_MAX_MS,
-  LOG_BUFFER_BYTES_MAX,
-  type CreateLoggerOptions,
-  type ProcessLogger,
-} from './create-logger.ts';
-export { Lifecycle, STAGES, type LifecycleOptions, type Stage } from './lifecycle.ts';
+export { describeConfig } from './config/config-field.ts';
+export { createLogger, type ProcessLogger } from './create-logger.ts';
+export { Lifecycle } from './lifecycle.ts';
 export { consulLoginOf, type ConsulLogin } from './consul-login.ts';
 export { healthOf, registrationOf } from './registration.ts';
-export { formatHostPort, isLoopback } from '@ringwatch/kernel/internal/address';
-export { reachableAddress } from '@ringwatch/kernel/internal/reachable-address';
-export { Readiness, type Check, type CheckState, type ReadinessReport } from './readiness.ts';
-export { Metrics, LATENCY_BUCKETS_SECONDS, type MetricsOptions } from './metrics.ts';
-export {
-  HealthServer,
-  answerHealth,
-  HEALTH_PATHS,
-  type HealthAnswer,
-  type HealthPath,
-  type HealthSources,
-} from './health-server.ts';
-export {
-  faultToGrpc,
-  faultToProblem,
-  faultOfHttpStatus,
-  httpStatusOf,
-  isInternal,
-  REASON_METADATA,
-  RETRY_AFTER_METADATA,
-  type Problem,
-  type ProblemAnswer,
-} from './fault-mapping.ts';
-export { urlField, authorityOf, nearestFirst } from './legacy/deprecated.ts';
+export { formatHostPort, isLoopback } from '@ringwatch/kernel';
+export { reachableAddress } from '@ringwatch/kernel/system';
+export { Readiness, type Check } from './readiness.ts';
+export { Metrics } from './metrics.ts';
+export { HealthServer } from './health-server.ts';
+export { faultToGrpc, faultToProblem, httpStatusOf, isInternal, type Problem } from './fault-mapping.ts';
+export { BUILD, describeBuild, type Build } from './build.ts';
+export { configFileFields, readConfigFile } from './config/config-file.ts';
+export { unknownVariableWarnings } from './config/unknown-variables.ts';
+export { publishCacheUsage } from './cache-metrics.ts';
+export { externalOf, notificationConfig, publishNotifier } from './notifications.ts';
+export { selfReportFields } from './self-reports/self-report-fields.ts';
+export { staleAccessFields } from './config/stale-access-fields.ts';
+export { configSyncFields } from './config/config-sync-fields.ts';
+export { formerListenFields, parseFormerListen } from './config/former-listen-fields.ts';
+export { processNameOf, startSelfReports } from './self-reports/self-reporter.ts';
+export { observeConsul, publishConfigCopy, publishConnection, readConnection } from './connection-metrics.ts';
+export { durationHistogram, publishDurations } from './duration-metrics.ts';
+export { respondToExchange, SignOutExchange, type SignOutMessage } from './sign-out-exchange.ts';
+export { governHeaps } from './heap-governor.ts';
+export { watchShrinking } from './shrink-watch.ts';
+export { S3_CREDENTIAL_SOURCES, s3Variables } from './config/s3-variables.ts';
+export { discoveryVariables } from './config/discovery-variables.ts';
+export { readMemoryLimit } from './memory-limit.ts';
+export { HOSTED_APPS_VARIABLE, takeHostedApps, type HostedApp } from './hosted-apps.ts';
+export { SharedProcess } from './shared-process.ts';

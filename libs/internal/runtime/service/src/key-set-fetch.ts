@@ -1,6 +1,6 @@
 /** Downloads an issuer's key set (JWKS) through the shared text and JSON readers. */
 import { Fault } from '@ringwatch/kernel';
-import { decodeText, parseJson } from '@ringwatch/kernel/internal/text';
+import { decodeText, parseJson } from '@ringwatch/kernel/text';
 
 /** A key with its certificate chain has a few kilobytes, and an issuer publishes a few keys. */
 export const KEY_SET_BYTES_MAX = 1024 * 1024;

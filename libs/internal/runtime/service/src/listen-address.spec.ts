@@ -1,7 +1,7 @@
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { isDnsName, toBindableHost, waitUntilResolvable } from './listen-address.ts';
-import { chooseExternalAddress } from '@ringwatch/kernel/internal/reachable-address';
+import { chooseExternalAddress } from '@ringwatch/kernel/system';
 
 test('"::" binds all IPv4 addresses on a machine without IPv6', () => {
   expect(toBindableHost('[::]', () => [{ family: 'IPv6' }])).toBe('::');

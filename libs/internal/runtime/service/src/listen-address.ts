@@ -1,8 +1,7 @@
 /** Prepares the value of `--listen` for binding. */
 import { lookup } from 'node:dns/promises';
-import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { stripBrackets } from '@ringwatch/kernel/internal/address';
-import { listOwnAddresses } from '@ringwatch/kernel/internal/reachable-address';
+import { sleep, stripBrackets, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { listOwnAddresses } from '@ringwatch/kernel/system';
 
 const LOOKUP_RETRY_MS = 1_000;
 const LOOKUPS_PER_WARNING = 30;

@@ -2,7 +2,7 @@
  * Tracks whether a process can accept work. It is ready unless a check has failed or it is draining. A
  * degraded check is reported but keeps the process ready: for example, brokers accept reports without Redis.
  */
-import type { Check, CheckState } from '@ringwatch/kernel/internal/check';
+import type { Check, CheckState } from '@ringwatch/kernel';
 
 export type { Check, CheckState };
 
@@ -38,13 +38,13 @@ export class Readiness {
     this.#checks.set(name, () => check);
   }
 
-  /** @internal `read` returns why the process is not at its full speed yet, for {@link reportWarm}. */
+  /** `read` returns why the process is not at its full speed yet, for {@link reportWarm}. */
   watchWarmth(read: () => string | undefined): void {
     this.#readColdness = read;
   }
 
   /**
-   * @internal As {@link report}, with the check `warm`, which fails until the process is at its full speed.
+   * As {@link report}, with the check `warm`, which fails until the process is at its full speed.
    */
   reportWarm(): ReadinessReport {
     const report = this.report();

@@ -1,7 +1,7 @@
 /** Service registration for Consul, typed structurally so that this package needs no Consul client. */
 import { hostname } from 'node:os';
 import type { ConsulLogin } from './consul-login.ts';
-import { reachableAddress } from '@ringwatch/kernel/internal/reachable-address';
+import { reachableAddress } from '@ringwatch/kernel/system';
 import type { Readiness } from './readiness.ts';
 
 interface Health {
@@ -22,9 +22,7 @@ export function healthOf(readiness: Readiness): Health {
 interface Registration extends ConsulLogin {
   readonly readiness: Readiness;
   readonly service: {
-    /** @internal */
     readonly id?: string;
-    /** @internal */
     readonly fallbackId?: string;
     readonly name: string;
     readonly address: string;

@@ -10,28 +10,29 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import {
+  formatSessionKeys,
   NONCE_BYTES,
   SESSION_KEY_BYTES,
+  SESSION_LIFETIME_MS,
   SessionKeys,
-  formatSessionKeys,
+  SignOuts,
   type Session,
 } from '@ringwatch/access';
-import { SESSION_LIFETIME_MS, SignOuts } from '@ringwatch/access/internal';
 import type { Clock, Logger } from '@ringwatch/kernel';
-import { FollowedFiles, replaceFile } from '@ringwatch/kernel/system';
+import { PolledFiles, replaceFile } from '@ringwatch/kernel/system';
 
 const COOKIE = '__Host-ringwatch';
 const SIGN_IN_COOKIE = '__Host-ringwatch-sign-in';
 
 export class Sessions {
-  readonly #keys: FollowedFiles<SessionKeys>;
+  readonly #keys: PolledFiles<SessionKeys>;
   readonly #clock: Clock;
   /** The revoked sessions. */
   readonly signOuts = new SignOuts();
 
   private constructor(path: string, clock: Clock, logger: Logger) {
     const parse = ([text = '']: readonly string[]): SessionKeys => SessionKeys.parse(text);
-    this.#keys = new FollowedFiles({ paths: [path], parse, clock, logger });
+    this.#keys = new PolledFiles({ paths: [path], parse, clock, logger });
     this.#clock = clock;
   }
 

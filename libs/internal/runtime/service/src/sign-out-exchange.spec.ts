@@ -1,4 +1,4 @@
-import { SignOuts } from '@ringwatch/access/internal';
+import { SignOuts } from '@ringwatch/access';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import { respondToExchange, SignOutExchange } from './sign-out-exchange.ts';

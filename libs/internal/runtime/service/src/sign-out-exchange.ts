@@ -5,9 +5,8 @@
  *
  * Tested by sign-out-exchange.spec.ts.
  */
-import type { SignOut, SignOuts } from '@ringwatch/access/internal';
-import { sleep, type Clock } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import type { SignOut, SignOuts } from '@ringwatch/access';
+import { alignedDelayMs, sleep, type Clock } from '@ringwatch/kernel';
 
 /** The request and the response of `SignOutService.Exchange`. */
 export interface SignOutMessage {

@@ -11,9 +11,7 @@
  *
  * Tested by signed-tokens.spec.ts.
  */
-import type { Claims, IssuerRule } from '@ringwatch/access';
-import { hashSecret, SKEW_SECONDS } from '@ringwatch/access';
-import { findIssuer } from '@ringwatch/access/internal';
+import { findIssuer, hashSecret, SKEW_SECONDS, type Claims, type IssuerRule } from '@ringwatch/access';
 import { Fault, silentLogger, type Clock, type Logger } from '@ringwatch/kernel';
 import {
   createRemoteJWKSet,

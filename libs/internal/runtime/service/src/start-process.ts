@@ -1,8 +1,7 @@
 /** The entry point of every main program: wires up configuration, logs, metrics, readiness and lifecycle. */
 import { setMaxListeners } from 'node:events';
-import { isLoopback } from '@ringwatch/kernel/internal/address';
+import { isLoopback, toFault, type Clock, type Fault } from '@ringwatch/kernel';
 import type { z } from 'zod';
-import { toFault, type Clock, type Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Access, type AccessOptions } from './access.ts';
 import { BUILD } from './build.ts';

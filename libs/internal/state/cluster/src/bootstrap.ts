@@ -10,7 +10,7 @@
  */
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
 import { createHash } from 'node:crypto';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature } from '@ringwatch/kernel';
 import type { MemberProfile } from './control-entry.ts';
 import type { InitialCluster } from './control-state.ts';
 

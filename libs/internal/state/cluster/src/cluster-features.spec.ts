@@ -1,4 +1,4 @@
-import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import { CLUSTER_VERSION } from './control-entry.ts';
 

@@ -14,8 +14,7 @@
  *
  * Tested by the simulation in libs/internal/testing/src/cluster-simulation.
  */
-import type { Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature, type Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { versionFor, type MemberProfile } from './control-entry.ts';
 import type { ControlPort } from './control-port.ts';

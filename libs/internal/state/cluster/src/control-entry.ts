@@ -2,8 +2,7 @@
  * The entries of the control group's log. They are few, so the encoding is JSON: `{"v": 1, "timeMs": the
  * leader's time, "kind": …, …}`. See docs/internals/formats/control-entry.md.
  */
-import { Fault } from '@ringwatch/kernel';
-import { FEATURE_VERSIONS, type ClusterFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { Fault, FEATURE_VERSIONS, type ClusterFeature } from '@ringwatch/kernel';
 import type { AlertsChange } from './alert-table.ts';
 import type { BackupScheduleChange } from './backup-schedules.ts';
 import type { DeliveriesChange } from './delivery-table.ts';

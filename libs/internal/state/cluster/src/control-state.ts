@@ -13,9 +13,8 @@
  *
  * Tested by control-state.spec.ts and by the simulation in libs/internal/testing/src/cluster-simulation.
  */
-import { Fault } from '@ringwatch/kernel';
+import { Fault, hasFeature } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap } from '@ringwatch/hash-ring';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
 import { changeSchedules, toSavedSchedule, type BackupSchedule } from './backup-schedules.ts';
 import type { ClusterMember, PartitionPlacement } from './cluster-topology.ts';
@@ -193,11 +192,6 @@ export class ControlState {
     return this.#placements;
   }
 
-  /** @deprecated Use {@link placements}. */
-  get places(): readonly PartitionPlacement[] {
-    return this.placements;
-  }
-
   /** The changes that named clients requested, oldest first. */
   get changes(): readonly NamedChange[] {
     return this.#changes;
@@ -241,7 +235,6 @@ export class ControlState {
   /**
    * The progress from the embedded store to Redis. Undefined until the switch, and in a cluster that uses
    * Redis without a switch.
-   * @internal
    */
   get storePhase(): StorePhase | undefined {
     return this.#storePhase;

@@ -9,10 +9,15 @@
  *
  * Tested by duties.spec.ts.
  */
-import { changesBetween, nextMap, type MapLimit, type PartitionChange } from '@ringwatch/hash-ring';
-import type { PartitionMap, RingMember } from '@ringwatch/hash-ring';
-import { Fault } from '@ringwatch/kernel';
-import { isFromFuture } from '@ringwatch/kernel/internal/future';
+import {
+  changesBetween,
+  nextMap,
+  type MapLimit,
+  type PartitionChange,
+  type PartitionMap,
+  type RingMember,
+} from '@ringwatch/hash-ring';
+import { Fault, isFromFuture } from '@ringwatch/kernel';
 import type { ClusterMember } from './cluster-topology.ts';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState } from './control-state.ts';

@@ -5,8 +5,7 @@
  *    successive replicas do not overlap.
  * 2. A claim without a lease applies as in release 0.2.0.
  */
-import { Fault } from '@ringwatch/kernel';
-import { Holdings, RESERVE_FRACTION, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
+import { Fault, Holdings, RESERVE_FRACTION, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel';
 import { recordActivity, type ReplicaActivity, type ReplicaStatus } from './ha-replicas.ts';
 
 /** Sample timestamps in Unix milliseconds: afterMs < time <= untilMs. */

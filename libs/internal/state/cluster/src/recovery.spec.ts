@@ -1,4 +1,4 @@
-import { FEATURE_VERSIONS } from '@ringwatch/kernel/internal/cluster-features';
+import { FEATURE_VERSIONS } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState } from './control-state.ts';

@@ -1,4 +1,4 @@
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature } from '@ringwatch/kernel';
 import type { ControlState } from './control-state.ts';
 
 /** The ids of the members that may run rule queries for `self`. */

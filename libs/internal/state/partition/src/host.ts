@@ -7,7 +7,7 @@
  * 2. The latest record is copied into the host's own buffer, so that an idle host does not pin a log entry in
  *    memory.
  */
-import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
+import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel';
 import { readLabels, type Block, type Labels, type Report } from '@ringwatch/metrics';
 import { recordArrival, runningAtMs, type OldArrivals } from './liveness.ts';
 import type { KnownSchema } from './schema-table.ts';

@@ -17,36 +17,89 @@ export { targetOf } from './storage-targets.ts';
 export {
   carriedEntry,
   controlEntry,
+  dataIndexOf,
   gatheredEntry,
+  OTHER_HOSTS_FACTOR,
   readEntry,
+  refillEntry,
   reportsEntry,
+  type AllEntryBodies,
   type ControlBodies,
-  type EntryBodies,
   type ControlKind,
-  type Entry,
   type DeleteHosts,
+  type Entry,
   type Layout,
   type PartitionSettings,
+  type RetireHost,
   type StorageRoute,
   type StorageRouting,
   type StoreIdentity,
   type Watermark,
 } from './entry.ts';
-export { intervalOf, labelsOf, latestOf, statusOf, type HostRecord, type HostStatus } from './host.ts';
-export { recordFingerprint } from './fingerprint.ts';
+export {
+  hasReports,
+  intervalOf,
+  kindOf,
+  labelsOf,
+  latestOf,
+  statusOf,
+  wasNeverOnline,
+  type HostKind,
+  type HostRecord,
+} from './host.ts';
+export { fingerprintOf, recordFingerprint } from './fingerprint.ts';
 export { QUOTA_RETRY_MS, statusFault } from './status-fault.ts';
 export { roundReports } from './rounding.ts';
-export type { HostTable } from './host-table.ts';
 export { SnapshotReader, writeSnapshot } from './snapshot.ts';
-export type { KnownSchema, LoggedSchemas } from './schema-table.ts';
+export { SCHEMAS_BYTES_MAX, SCHEMAS_MAX } from './schema-table.ts';
 export { Timeline, type ReportLocation } from './timeline.ts';
+export { gatherSeries } from './samples/gather-series.ts';
+export { KEY_BYTES_MAX } from './samples/key-list.ts';
+export { isMachineKey } from './samples/machine-metrics.ts';
+export { METADATA_MAX } from './samples/metadata-table.ts';
+export type { SampleBlock, SampleGroup } from './samples/sample-block.ts';
+export { SampleEntryWriter, type SampleSlice } from './samples/sample-entry-writer.ts';
+export type { SeriesTable } from './samples/series-table.ts';
 export {
-  ForgetStatus,
-  packedPlaceOf,
-  type ForgetHosts,
-  type Place,
-  decodeSnapshot,
-  encodeReports,
-  encodeSnapshot,
-  recordBytes,
-} from './legacy/deprecated.ts';
+  SharedCatalogue,
+  type BucketFolder,
+  type CatalogueEntry,
+  type FolderChange,
+  type ListedBlock,
+  type WriterChange,
+} from './shared-catalogue.ts';
+export {
+  clampLifetime,
+  findBounds,
+  findRule,
+  LATER_RULES_MAX,
+  type AppliedRetention,
+  type RetentionBounds,
+  type RetentionEntry,
+  type RetentionField,
+  type RetentionRule,
+  type RetentionRules,
+} from './applied-retention.ts';
+export { UNBOUND_IDENTITY, type PartitionSwitch } from './store-switch.ts';
+export { isFirstDeleted } from './deletion/delete-series.ts';
+export { toKeySelectors } from './deletion/key-selectors.ts';
+export { Mask, toInstant } from './deletion/mask.ts';
+export { maskChunk, maskHours, maskPage, maskRollupPage, type MaskedChunk } from './deletion/mask-encoded.ts';
+export {
+  SERIES_DELETIONS_MAX,
+  type DeletedSeries,
+  type DeleteSeries,
+  type SeriesDeletionRecord,
+  type SeriesDeletions,
+} from './deletion/series-deletions.ts';
+export {
+  coversHost,
+  coversKey,
+  coversSpan,
+  touchesSpan,
+  widenToHours,
+  type KeySelectors,
+  type SeriesOrigin,
+  type SpanMs,
+  type Tombstone,
+} from './deletion/tombstone.ts';

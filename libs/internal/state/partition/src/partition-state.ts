@@ -104,15 +104,9 @@ export class PartitionState {
   readonly seriesDeletions: SeriesDeletions = new SeriesDeletions();
   /** The history blocks in shared buckets. It carries no compatibility promise. */
   readonly catalogue: SharedCatalogue = new SharedCatalogue();
-  /**
-   * The retentions that operators have applied, oldest first. The array is replaced and never modified.
-   * @internal
-   */
+  /** The retentions that operators have applied, oldest first. The array is replaced and never modified. */
   appliedRetentions: readonly AppliedRetention[] = [];
-  /**
-   * Undefined unless the partition has switched from the embedded store to Redis. A switch is permanent.
-   * @internal
-   */
+  /** Undefined unless the partition has switched from the embedded store to Redis. A switch is permanent. */
   storeSwitch: PartitionSwitch | undefined;
   appliedIndex = 0;
   /** The first retained log index. */
@@ -228,11 +222,6 @@ export class PartitionState {
    */
   labelledIndexOf(host: HostRecord): number {
     return this.#relabelled.get(host) ?? host.sinceIndex;
-  }
-
-  /** @deprecated Use {@link locationsOf}. */
-  placesOf(hostId: string, start: number, end: number, limit: number): ReportLocation[] {
-    return this.locationsOf(hostId, start, end, limit);
   }
 
   /** Locates up to `limit` retained reports of a host with start <= timestamp < end, oldest first. */

@@ -122,11 +122,6 @@ export class StorageRoutes {
     return this.#tiers;
   }
 
-  /** @deprecated Use {@link tiers}. */
-  get places(): readonly string[] {
-    return this.tiers;
-  }
-
   /** True if all hosts have the same destination in every period. */
   get isUniform(): boolean {
     return this.#tables.every(({ routed }) => routed.length === 0);
@@ -177,11 +172,6 @@ export class StorageRoutes {
       if (history !== cluster) return history;
     }
     return undefined;
-  }
-
-  /** @deprecated Use {@link tiersAt}. */
-  placesAt(hostId: string, index: number): readonly string[] {
-    return this.tiersAt(hostId, index);
   }
 
   /** Returns true if the current routes use the storage tier. */

@@ -1,10 +1,4 @@
-export {
-  describeBucket,
-  type BucketAddress,
-  type BucketMap,
-  type FolderAddress,
-  type S3Address,
-} from './bucket/bucket-address.ts';
+export type { BucketAddress, BucketMap, S3Address } from './bucket/bucket-address.ts';
 export { BucketSet } from './bucket/bucket-set.ts';
 export type { Bucket, StoredObject } from './bucket/bucket.ts';
 export { FolderBucket, PARTIAL_SUFFIX } from './bucket/folder-bucket.ts';
@@ -50,7 +44,6 @@ export {
   deleteBlock,
   minuteBlockOf,
   minuteNameOf,
-  minutesOf,
   ownerNameOf,
   totalMinuteBytes,
 } from './format/minute-blocks.ts';
@@ -72,13 +65,12 @@ export {
   BlockScan,
   countRows,
   type FoundSeries,
-  type LocatedSegment,
   type ScannedSeries,
   type ScanOptions,
   type SeriesQuery,
 } from './read/block-scan.ts';
 export type { Condensing } from './read/condense-segments.ts';
-export { findPages, type PageQuery } from './read/find-pages.ts';
+export type { PageQuery } from './read/find-pages.ts';
 export { alignRows, toReports, unitedSchemas } from './read/host-rows.ts';
 export { toRollupPages } from './read/rollup-pages.ts';
 export { bodyBytesOf, readWholeBlock } from './read/whole-block.ts';

@@ -5,9 +5,9 @@
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import type { MetricsStore, WriteOptions } from './index.ts';
 import { sameReport, type Report } from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/fake';
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import { reportOf } from '@ringwatch/metrics/internal';
 
 const HOSTS = ['a', 'b', 'c'];
 const RETENTION_MS = 3_600_000;

@@ -9,7 +9,7 @@ import { Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
 import { describeMetricsStore, FOR_A_MINUTE, lasting } from './metrics-store.suite.ts';
 import { checkAgainstModel } from './metrics-store-model.suite.ts';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { startRedis, testServer } from '../../../../../tools/services/index.mjs';
 import { IS_FULL } from '../../../../../tools/services/seeds.mjs';
 

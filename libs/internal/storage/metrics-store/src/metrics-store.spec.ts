@@ -7,7 +7,7 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
 import { describeMetricsStore, FOR_A_MINUTE, lasting } from './metrics-store.suite.ts';
 import { checkAgainstModel } from './metrics-store-model.suite.ts';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 
 const folder = (): Promise<string> => mkdtemp(join(tmpdir(), 'ringwatch-store-'));
 

@@ -1,8 +1,15 @@
 import { readHosts, type HostPage, type MetricsStore, type WriteOptions } from './index.ts';
-import { openChunk, toPlain, unpackReports, type Report, type Schema } from '@ringwatch/metrics';
+import {
+  openChunk,
+  toPlain,
+  unpackReports,
+  type Report,
+  type Schema,
+  type StoredChunks,
+} from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { checkAgainstModel } from './metrics-store-model.suite.ts';
 import type { WindowStore } from './policy/ports.ts';
-import { reportOf, type StoredChunks } from '@ringwatch/metrics/internal';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 
 const NOW = 1_700_000_000;

@@ -4,8 +4,7 @@
  *
  * Tested by network-faults.contract.spec.ts.
  */
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
-import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
+import { alignedDelayMs, StallDetector } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { Redis } from 'ioredis';
 

@@ -1,6 +1,6 @@
 /** Real servers behind a proxy that drops bytes. The tests mostly wait, so they run concurrently. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
+import { DroppingProxy } from '@ringwatch/kernel/fake';
 import { afterAll, describe, expect, test } from 'vitest';
 import {
   askRedis,

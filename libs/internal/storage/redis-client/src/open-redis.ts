@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { Fault, silentLogger, type Logger } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { Cluster, type Redis, type RedisOptions } from 'ioredis';
 import { readCredentials } from './credentials-file.ts';
 import { createRedis } from './guard-connection.ts';

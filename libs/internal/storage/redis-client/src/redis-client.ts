@@ -102,10 +102,7 @@ export class RedisClient {
     this.reasonOf = reasonsOf(this.#client, logger);
   }
 
-  /**
-   * The ioredis client of a Redis Cluster, which only this package may use.
-   * @internal
-   */
+  /** The ioredis client of a Redis Cluster, which only this package may use. */
   get cluster(): Cluster | undefined {
     return this.#client instanceof Redis ? undefined : this.#client;
   }

@@ -8,6 +8,7 @@ import { createServer as createTlsServer } from 'node:tls';
 import { openRedis, PROBE_OPTIONS, RedisClient } from './index.ts';
 import { CERTIFICATE_FILES } from '@ringwatch/tls';
 import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
+import { certify, newAuthority } from '@ringwatch/tls/fake';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
   askRedis,
@@ -18,7 +19,6 @@ import {
   type Server,
   testServer,
 } from '../../../../../tools/services/index.mjs';
-import { certify, newAuthority } from '@ringwatch/tls/internal';
 
 const WAIT = { timeout: 10_000 };
 const servers: Server[] = [];

@@ -9,7 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type ConnectionOptions, type SecureContext } from 'node:tls';
 import { Fault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import type { RedisTls } from './redis-url.ts';
 
 /** Shared by all clients, so that a client created during a certificate rotation has a valid context too. */

@@ -18,8 +18,7 @@
  *   are read for each connection.
  * - `tls-min-version`: `1.2` for a server that does not support TLS 1.3.
  */
-import { Fault } from '@ringwatch/kernel';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { Fault, formatHostPort } from '@ringwatch/kernel';
 
 export interface RedisNode {
   readonly host: string;

@@ -30,7 +30,7 @@ export interface ServerInfo {
   readonly usedBytes?: number | undefined;
   /** `maxmemory`. Undefined if there is no limit. */
   readonly limitBytes?: number | undefined;
-  /** @internal The `host:port` of the server's socket, if the caller knows it. */
+  /** The `host:port` of the server's socket, if the caller knows it. */
   readonly address?: string | undefined;
 }
 

@@ -1,6 +1,5 @@
 import { Fault, isSystemHost } from '@ringwatch/kernel';
-import type { HostRecord } from '@ringwatch/partition';
-import { hasReports, type RetireHost } from '@ringwatch/partition/internal';
+import { hasReports, type HostRecord, type RetireHost } from '@ringwatch/partition';
 
 /** @throws {Fault} if the request may not retire this host. */
 export function checkRetirement(host: HostRecord, { hostId, stoppedMs }: RetireHost): void {

@@ -1,5 +1,5 @@
 /** The clock jumps, and the only sender shares it. */
-import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
+import { GuardedClock } from '@ringwatch/kernel';
 import { readEntry } from '@ringwatch/partition';
 import { expect, onTestFinished, test } from 'vitest';
 import { loadReport } from './fake.ts';

@@ -2,47 +2,28 @@
 import { FakeClock, MemoryLogger, SeededRandom, settle } from '@ringwatch/kernel/fake';
 import { Block, encodeBlock, type Report } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
-import { FakeTarget, type MemoryTarget } from './fake-target.ts';
+import { FakeTarget } from './fake-target.ts';
 import { EntryCache } from './log/entry-cache.ts';
 import { MemoryLog } from './log/memory-log.ts';
 import type { FeedEvent } from './read/feed.ts';
 import type { ReplicaOptions } from './replica-options.ts';
-import type { ChangeReader } from './replica-reader.ts';
-import type { ReplicaWriter } from './replica-writer.ts';
 import { PartitionReplica } from './replica.ts';
 
 const SETTINGS = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
 const RETAINED_MS = 60_000;
 const SHARE_BYTES = 1_000_000;
 
-type LifeCycle = Pick<PartitionReplica, 'state' | 'apply' | 'start' | 'lead' | 'maintain' | 'stop'>;
-
-interface BenchPorts {
-  readonly writer: Pick<ReplicaWriter, 'submit'>;
-  readonly reader: Pick<ChangeReader, 'feed'>;
-}
-
-interface BenchSetup<R, T> {
-  readonly log: MemoryLog;
-  readonly target: T;
-  readonly createReplica: (defaults: Omit<ReplicaOptions, 'target' | 'otherTarget'> & { target: T }) => R;
-  readonly portsOf: (replica: R) => BenchPorts;
-}
-
-/** The base of {@link PartitionBench}. The released `ReplicaBench` also inherits every member. */
-export class LeaderBench<R extends LifeCycle, T extends MemoryTarget> {
+export class PartitionBench {
   readonly clock = new FakeClock();
-  readonly log: MemoryLog;
-  readonly target: T;
-  readonly replica: R;
+  readonly log = new MemoryLog();
+  readonly target = new FakeTarget();
+  readonly replica: PartitionReplica;
   shareBytes = SHARE_BYTES;
-  readonly #ports: BenchPorts;
   #stopTicks = (): void => undefined;
 
-  constructor({ log, target, createReplica, portsOf }: BenchSetup<R, T>) {
-    this.log = log;
-    this.target = target;
-    this.replica = createReplica({
+  constructor(options: Partial<ReplicaOptions> = {}) {
+    const { log, target } = this;
+    this.replica = new PartitionReplica({
       clock: this.clock,
       random: new SeededRandom(1),
       logger: new MemoryLogger(),
@@ -53,8 +34,8 @@ export class LeaderBench<R extends LifeCycle, T extends MemoryTarget> {
       defer: (run) => void this.clock.after(0, run),
       settings: () => SETTINGS,
       retainedMs: RETAINED_MS,
+      ...options,
     });
-    this.#ports = portsOf(this.replica);
     log.replica = this.replica;
     this.replica.start();
     this.replica.lead();
@@ -79,7 +60,7 @@ export class LeaderBench<R extends LifeCycle, T extends MemoryTarget> {
     const records: number[] = [];
     for (let at = block.start; at < block.end; at = block.next(at)) records.push(at);
     const schemas = [...new Map(reports.map((one) => [one.schema.hash, one.schema])).values()];
-    return this.#ports.writer.submit({ block, schemas, records });
+    return this.replica.writer.submit({ block, schemas, records });
   }
 
   async submit(...reports: Report[]): Promise<number[]> {
@@ -93,7 +74,7 @@ export class LeaderBench<R extends LifeCycle, T extends MemoryTarget> {
     const abort = new AbortController();
     const events: FeedEvent[] = [];
     const reading = (async () => {
-      for await (const event of this.#ports.reader.feed.read({ logId, fromIndex }, abort.signal)) {
+      for await (const event of this.replica.reader.feed.read({ logId, fromIndex }, abort.signal)) {
         if (event.kind !== 'idle') events.push(event);
         if (events.length >= count) abort.abort();
       }
@@ -116,16 +97,5 @@ export class LeaderBench<R extends LifeCycle, T extends MemoryTarget> {
     const stopped = this.replica.stop(0);
     await this.clock.advance(5_000);
     await stopped;
-  }
-}
-
-export class PartitionBench extends LeaderBench<PartitionReplica, FakeTarget> {
-  constructor(options: Partial<ReplicaOptions> = {}) {
-    super({
-      log: new MemoryLog(),
-      target: new FakeTarget(),
-      createReplica: (defaults) => new PartitionReplica({ ...defaults, ...options }),
-      portsOf: (replica) => replica,
-    });
   }
 }

@@ -3,8 +3,9 @@
  */
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 
-export { MemoryTarget } from './fake-target.ts';
-export { MemoryReplicaLog, ReplicaBench } from './legacy/replica-bench.ts';
+export { DISCARDED_SAMPLES, FakeTarget, makeLocal, MemoryTarget } from './fake-target.ts';
+export { PartitionBench } from './fake-partition.ts';
+export { MemoryLog } from './log/memory-log.ts';
 
 const schema = schemaOf(['load1']);
 

@@ -1,6 +1,5 @@
 import { MemoryLogger } from '@ringwatch/kernel/fake';
-import type { HostRecord } from '@ringwatch/partition';
-import { kindOf } from '@ringwatch/partition/internal';
+import { kindOf, type HostRecord } from '@ringwatch/partition';
 import { HostSamples, MemoryPages } from '@ringwatch/samples';
 import { afterEach, expect, test } from 'vitest';
 import { loadReport } from './fake.ts';

@@ -6,12 +6,9 @@
  * Listing is computed at read time and is not part of the replicated state. Only deletions are logged. System
  * hosts, pseudo-hosts such as `job:batch`, and hosts that have only results of rules are never listed.
  */
-import { isSystemHost } from '@ringwatch/kernel';
-import { isFromFuture } from '@ringwatch/kernel/internal/future';
-import type { HostRecord, PartitionState } from '@ringwatch/partition';
-import { hasReports, kindOf } from '@ringwatch/partition/internal';
-import { isPseudoHost } from '@ringwatch/samples';
-import { HOUR_MS } from '@ringwatch/samples/internal';
+import { isFromFuture, isSystemHost } from '@ringwatch/kernel';
+import { hasReports, kindOf, type HostRecord, type PartitionState } from '@ringwatch/partition';
+import { HOUR_MS, isPseudoHost } from '@ringwatch/samples';
 import type { ReplicaOptions } from './replica-options.ts';
 
 const DAY_MS = 86_400_000;

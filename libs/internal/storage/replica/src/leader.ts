@@ -10,7 +10,7 @@
  * 4. Reports are rounded by the routes in effect at their log position, so they wait for a settings change
  * that is in flight.
  */
-import { Fault, type Logger } from '@ringwatch/kernel';
+import { describeDuration, Fault, type Logger } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
 import {
   carriedEntry,
@@ -18,12 +18,12 @@ import {
   gatheredEntry,
   PERIODS_MAX,
   roundReports,
+  type AllEntryBodies,
   type PartitionSettings,
   type PartitionState,
+  type SampleGroup,
   type Watermark,
 } from '@ringwatch/partition';
-import type { AllEntryBodies, SampleGroup } from '@ringwatch/partition/internal';
-import { describeDuration } from '@ringwatch/kernel/internal/duration';
 import type { HostRetention } from './host-retention.ts';
 import { CLOCK_JUMP_MS, type LeaderClock } from './log/leader-clock.ts';
 import type { ReplicaLog } from './ports.ts';

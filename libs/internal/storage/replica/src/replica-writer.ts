@@ -1,9 +1,7 @@
 /** The writes of a partition. Only its leader accepts them, and none of them waits for a target. */
 import { Fault } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
-import type { PartitionState } from '@ringwatch/partition';
-import type { CatalogueEntry, RetireHost } from '@ringwatch/partition/internal';
-import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
+import type { CatalogueEntry, DeleteSeries, PartitionState, RetireHost } from '@ringwatch/partition';
 import { checkRetirement } from './check-retirement.ts';
 import { checkDeletion } from './deletion/deletion-checks.ts';
 import { admit, admitSamples, logFull, paced } from './log/admission.ts';

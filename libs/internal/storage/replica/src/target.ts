@@ -3,18 +3,18 @@
  * whole port or, if it does not store that kind of data, `undefined` in its place.
  */
 import type {
+  BlockHint,
+  ChunkRange,
   Hours,
   MetricSelection,
   Report,
   Schema,
+  StoredChunks,
   SummarisedHosts,
   SummarisedHour,
 } from '@ringwatch/metrics';
-import type { BlockHint, ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
-import type { StoreIdentity } from '@ringwatch/partition';
-import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
-import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
-import type { SampleRollups } from '@ringwatch/samples/internal';
+import type { StoreIdentity, Tombstone } from '@ringwatch/partition';
+import type { HostSeries, PageRange, SampleCounts, SampleRollups, StoredPages } from '@ringwatch/samples';
 import type {
   FlushMark,
   HourRollupRequest,

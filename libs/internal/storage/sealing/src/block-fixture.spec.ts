@@ -4,9 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MetricSelection, summaryOf, toPlain } from '@ringwatch/metrics';
-import { HostRollups, type PackedTarget } from '@ringwatch/replica/internal';
-import { mergeSeries, readPage, type StoredPage } from '@ringwatch/samples';
-import { RollupPage } from '@ringwatch/samples/internal';
+import { HostRollups, type PackedTarget } from '@ringwatch/replica';
+import { mergeSeries, readPage, RollupPage, type StoredPage } from '@ringwatch/samples';
 import { expect, onTestFinished, test } from 'vitest';
 import {
   createReports,

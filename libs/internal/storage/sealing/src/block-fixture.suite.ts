@@ -2,10 +2,10 @@
 import { Semaphore, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import type { SampleSeries } from '@ringwatch/samples';
-import type { PackedTarget } from '@ringwatch/replica/internal';
+import type { PackedTarget } from '@ringwatch/replica';
 import { SealedStore, type SealingGuards } from './sealed-store.ts';
 import { createOpenGuards } from './open-guards.suite.ts';
 import { buildTarget } from './target/build-target.ts';

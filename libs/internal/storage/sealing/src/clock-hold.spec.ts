@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
+import { GuardedClock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { MetricSelection } from '@ringwatch/metrics';
 import { expect, onTestFinished, test } from 'vitest';

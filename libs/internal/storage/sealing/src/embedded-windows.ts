@@ -2,12 +2,7 @@
 import type { RangeSeconds, Resolution, StoredWindow } from '@ringwatch/history-blocks';
 import { TimeSlices } from '@ringwatch/kernel';
 import { decodeDay, justAfter, type Schema } from '@ringwatch/metrics';
-import {
-  dropUnreadable,
-  HistoryPieces,
-  type PieceKey,
-  type WindowTables,
-} from '@ringwatch/metrics-store/internal';
+import { dropUnreadable, HistoryPieces, type PieceKey, type WindowTables } from '@ringwatch/metrics-store';
 import { decodePageDirectory } from '@ringwatch/samples';
 
 const DAY_SECONDS = 86_400;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { blockViewOf } from '@ringwatch/history-blocks';
 import { MetricSelection } from '@ringwatch/metrics';
-import { RollupPage } from '@ringwatch/samples/internal';
+import { RollupPage } from '@ringwatch/samples';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   createReports,

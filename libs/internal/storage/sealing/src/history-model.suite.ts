@@ -2,9 +2,15 @@
 import type { Tombstone } from '@ringwatch/history-blocks';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { MetricSelection, packValues, schemaOf, STATS, valueAt, type Report } from '@ringwatch/metrics';
-import type { PackedTarget } from '@ringwatch/replica/internal';
-import { mergeSeries, readPage, type HostSeries, type StoredPage } from '@ringwatch/samples';
-import { mergeRollups, RollupPage } from '@ringwatch/samples/internal';
+import type { PackedTarget } from '@ringwatch/replica';
+import {
+  mergeRollups,
+  mergeSeries,
+  readPage,
+  RollupPage,
+  type HostSeries,
+  type StoredPage,
+} from '@ringwatch/samples';
 import { expect } from 'vitest';
 
 export const HOUR = 3_600;

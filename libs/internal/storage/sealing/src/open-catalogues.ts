@@ -8,7 +8,7 @@ import {
   type Resolution,
 } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
-import type { EmbeddedDatabase } from '@ringwatch/metrics-store/internal';
+import type { EmbeddedDatabase } from '@ringwatch/metrics-store';
 
 const PARTITIONS_NOTE = 'block partitions';
 /** Followed by a partition: the {@link Extent} of its blocks of each resolution, as JSON. */

@@ -1,5 +1,5 @@
 /** The parts of a partition's replica that this library uses. */
-import type { PartitionReplica, ReplicaReader } from '@ringwatch/replica/internal';
+import type { PartitionReplica, ReplicaReader } from '@ringwatch/replica';
 
 type ReplicaState = Pick<PartitionReplica, 'state' | 'isLeading' | 'nowMs' | 'certainMs' | 'targets'>;
 

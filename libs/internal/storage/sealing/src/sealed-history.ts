@@ -23,7 +23,7 @@ import {
   type Tombstone,
 } from '@ringwatch/history-blocks';
 import { TimeSlices, type Clock } from '@ringwatch/kernel';
-import type { BlockHint, BlockMark } from '@ringwatch/metrics/internal';
+import type { BlockHint, BlockMark } from '@ringwatch/metrics';
 import type { CatalogueReplica } from './replica-ports.ts';
 import { mayHaveHosts } from './block-hosts.ts';
 import { ExpiredWrites } from './expired-writes.ts';

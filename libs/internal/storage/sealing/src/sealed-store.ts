@@ -12,17 +12,16 @@ import {
   type BucketAddress,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
-import { Fault, Semaphore } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
-import type { EmbeddedStore } from '@ringwatch/metrics-store';
+import { alignedDelayMs, Fault, Semaphore } from '@ringwatch/kernel';
 import {
   spareBytesIn,
   targetOf,
   type EmbeddedDatabase,
+  type EmbeddedStore,
   type RetentionState,
   type TargetScope,
-} from '@ringwatch/metrics-store/internal';
-import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+} from '@ringwatch/metrics-store';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { BlockTransfer } from './block-transfer.ts';
 import { EmbeddedWindows } from './embedded-windows.ts';
 import { JobThread, type JobRunner } from './jobs/job-thread.ts';

@@ -2,8 +2,7 @@
 import type { InitialCluster, MemberProfile } from '@ringwatch/cluster';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
-import { randomBelow, type Random } from '@ringwatch/kernel';
-import { FEATURE_VERSIONS } from '@ringwatch/kernel/internal/cluster-features';
+import { FEATURE_VERSIONS, randomBelow, type Random } from '@ringwatch/kernel';
 
 export interface Scenario {
   /** The number of brokers that bootstrap the cluster. */

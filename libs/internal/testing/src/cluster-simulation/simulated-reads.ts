@@ -4,12 +4,10 @@
  */
 import type { ControlState } from '@ringwatch/cluster';
 import type { PartitionDirectory } from '@ringwatch/cluster-node';
-import { Fault, sleep, type Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { Fault, hasFeature, sleep, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { LocalReader, RoutedReader, servePeerRead, type RoutedReaderOptions } from '@ringwatch/query';
-import type { Missing, RangeAnswer } from '@ringwatch/replica';
-import type { ReplicaReader } from '@ringwatch/replica/internal';
+import type { Missing, RangeAnswer, ReplicaReader } from '@ringwatch/replica';
 import type { SimulatedBroker, RunningProcess } from './simulated-broker.ts';
 import type { HistoryCopy } from './simulated-history.ts';
 import type { SimulatedReplicas } from './simulated-replicas.ts';

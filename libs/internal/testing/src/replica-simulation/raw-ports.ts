@@ -1,4 +1,4 @@
-import type { Target } from '@ringwatch/replica/internal';
+import type { Target } from '@ringwatch/replica';
 
 /** The ports of a simulated target that takes small writes at once, and has no packed history. */
 export const RAW_PORTS = {

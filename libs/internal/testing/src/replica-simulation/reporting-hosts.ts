@@ -5,7 +5,7 @@
 import { Fault, randomBelow, type Random } from '@ringwatch/kernel';
 import { Block, encodeBlock, packValues, sameReport, type Report } from '@ringwatch/metrics';
 import { ReportStatus, type PartitionState } from '@ringwatch/partition';
-import { refillReports } from '@ringwatch/replica/internal';
+import { refillReports } from '@ringwatch/replica';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
 import { asKept, newReport } from './random-report.ts';
 import type { ReplicaCounters } from './replica-counters.ts';

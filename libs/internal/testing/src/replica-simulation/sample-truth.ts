@@ -2,9 +2,15 @@
  * The expected samples, built from the first replica to apply each entry. The other replicas must decode the
  * same samples and keep the same active series.
  */
-import { ReportStatus, type AppliedEntry, type PartitionState } from '@ringwatch/partition';
-import { gatherSeries, type SeriesTable } from '@ringwatch/partition/internal';
-import { dataIndexOf, type DeleteSeries } from '@ringwatch/partition/internal/tombstones';
+import {
+  dataIndexOf,
+  gatherSeries,
+  ReportStatus,
+  type AppliedEntry,
+  type DeleteSeries,
+  type PartitionState,
+  type SeriesTable,
+} from '@ringwatch/partition';
 import { deletedHosts, type FlushMark } from '@ringwatch/replica';
 import { deletedPrefixOf } from './series-deletions.ts';
 import { idOf, textSamplesOf, type SimulatedPages, type TextSample } from './simulated-pages.ts';

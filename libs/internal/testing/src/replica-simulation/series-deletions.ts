@@ -1,7 +1,7 @@
 /** Random series deletions, and their meaning. It shares no code with the tombstones that it checks. */
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import { packValues, schemaOf, valueAt, type Report } from '@ringwatch/metrics';
-import type { DeletedSeries, DeleteSeries } from '@ringwatch/partition/internal/tombstones';
+import type { DeletedSeries, DeleteSeries } from '@ringwatch/partition';
 
 /** The prefixes of the deleted metric names. Undefined deletes all series. */
 const PREFIXES = {

@@ -1,6 +1,6 @@
 /** The fences of series deletions in a simulated shared store. See `FENCE_SERIES`. */
 import { Fault } from '@ringwatch/kernel';
-import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
+import type { Tombstone } from '@ringwatch/partition';
 import type { LogPosition } from '@ringwatch/replica';
 
 /** Changes a map in a way that a failover can undo. */

@@ -1,8 +1,15 @@
 /** The samples of a simulated store. It encodes them as pages for each response. */
-import { Mask, type Tombstone } from '@ringwatch/partition/internal/tombstones';
+import { Mask, type Tombstone } from '@ringwatch/partition';
 import type { LogPosition } from '@ringwatch/replica';
-import type { HostSeries, PageRange, SampleCounts, SampleSeries, StoredPages } from '@ringwatch/samples';
-import { encodePage, layOutPages } from '@ringwatch/samples/internal';
+import {
+  encodePage,
+  layOutPages,
+  type HostSeries,
+  type PageRange,
+  type SampleCounts,
+  type SampleSeries,
+  type StoredPages,
+} from '@ringwatch/samples';
 import { SeriesFences, type Put } from './series-fences.ts';
 
 /** A sample with its value as text, so that NaN, -0 and staleness markers compare exactly. */

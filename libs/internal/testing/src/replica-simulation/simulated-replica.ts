@@ -8,8 +8,7 @@ import {
   type AppliedEntry,
   type PartitionSettings,
 } from '@ringwatch/partition';
-import { EntryCache } from '@ringwatch/replica';
-import { PartitionReplica, type Target } from '@ringwatch/replica/internal';
+import { EntryCache, PartitionReplica, type Target } from '@ringwatch/replica';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
 import type { NodeDisk, NodeLink, SavedState, SimulatedGroup } from './simulated-group.ts';
 import type { TargetLife } from './simulated-storage.ts';

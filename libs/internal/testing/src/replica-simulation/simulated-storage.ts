@@ -10,7 +10,7 @@ import {
   type PartitionSettings,
   type StorageRoute,
 } from '@ringwatch/partition';
-import type { PartitionReplica, Target } from '@ringwatch/replica/internal';
+import type { PartitionReplica, Target } from '@ringwatch/replica';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
 import type { SampleTruth } from './sample-truth.ts';
 import { SimulatedStore } from './simulated-target.ts';

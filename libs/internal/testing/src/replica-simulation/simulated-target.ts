@@ -5,10 +5,8 @@
 import { Fault, randomBelow, type Clock, type Random } from '@ringwatch/kernel';
 import { sameReport, type Report } from '@ringwatch/metrics';
 import { RedisHistory, RedisSchemas } from '@ringwatch/metrics-store';
-import type { StoreIdentity } from '@ringwatch/partition';
-import { Mask, type Tombstone } from '@ringwatch/partition/internal/tombstones';
-import type { FlushMark, LogPosition, StoredRange, StoreOutcome } from '@ringwatch/replica';
-import type { Target } from '@ringwatch/replica/internal';
+import { Mask, type StoreIdentity, type Tombstone } from '@ringwatch/partition';
+import type { FlushMark, LogPosition, StoredRange, StoreOutcome, Target } from '@ringwatch/replica';
 import type { KeyedCommand, RedisReply } from '@ringwatch/redis-client';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';

@@ -3,8 +3,7 @@
  * must produce the same outcomes.
  */
 import { sameReport, toPlain, type Report } from '@ringwatch/metrics';
-import { ReportStatus, type AppliedEntry } from '@ringwatch/partition';
-import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
+import { ReportStatus, type AppliedEntry, type DeleteSeries } from '@ringwatch/partition';
 import { deletedHosts, type FlushMark } from '@ringwatch/replica';
 import { remainderOf } from './series-deletions.ts';
 

@@ -1,5 +1,5 @@
 /** Compares a replica and its store with the expected state, and reports the first difference. */
-import type { PartitionReplica } from '@ringwatch/replica/internal';
+import type { PartitionReplica } from '@ringwatch/replica';
 import { codeOfReport } from './coded-report.ts';
 import type { ExpectedHost, ExpectedPartition } from './expected-partition.ts';
 import type { SoakStore } from './soak-store.ts';

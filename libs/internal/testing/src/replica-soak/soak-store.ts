@@ -4,8 +4,7 @@
  */
 import { Fault, type Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
-import type { FlushMark, StoredRange, StoreOutcome } from '@ringwatch/replica';
-import type { Target } from '@ringwatch/replica/internal';
+import type { FlushMark, StoredRange, StoreOutcome, Target } from '@ringwatch/replica';
 import type { ProcessLife } from '../raft-simulation/simulated-process.ts';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
 import { RAW_PORTS } from '../replica-simulation/raw-ports.ts';

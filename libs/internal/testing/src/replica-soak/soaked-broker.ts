@@ -6,8 +6,7 @@ import { assert, Fault, silentLogger, sleep, type Random } from '@ringwatch/kern
 import { confStateOf } from '@ringwatch/raft';
 import { MemoryHub, MultiRaft, SnapshotFiles, Wal, type RaftGroup } from '@ringwatch/raft-node';
 import type { AppliedEntry, PartitionSettings, PartitionState } from '@ringwatch/partition';
-import { EntryCache, type ReplicaLog } from '@ringwatch/replica';
-import { PartitionReplica, ReplicaMachine } from '@ringwatch/replica/internal';
+import { EntryCache, PartitionReplica, ReplicaMachine, type ReplicaLog } from '@ringwatch/replica';
 import { ProcessLife, SimulatedClock } from '../raft-simulation/simulated-process.ts';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
 import { SimulatedLogDisk } from '@ringwatch/raft-node/internal';

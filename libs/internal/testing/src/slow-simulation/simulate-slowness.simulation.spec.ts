@@ -1,4 +1,4 @@
-import { DelayMeter, SlowBrokers } from '@ringwatch/cluster/internal';
+import { DelayMeter, SlowBrokers } from '@ringwatch/cluster';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { seedList } from '../../../../../tools/services/seeds.mjs';
 import { simulateSlowness, SLOW_SCENARIOS } from './simulate-slowness.ts';

@@ -120,11 +120,6 @@ export class LiveChannel {
     return { body, uses: new Set(), schemas: [], forgotten: [], hosts: [], reports: [], position };
   }
 
-  /** @deprecated Use {@link LiveChannel.match}. */
-  judge(): Generator<void> {
-    return this.match();
-  }
-
   /** Matches the queued reports. Yields after every host and every key, so that the caller can pause. */
   *match(): Generator<void> {
     for (const [hostId, { report }] of this.#unmatched) {

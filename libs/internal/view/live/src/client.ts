@@ -6,6 +6,6 @@ export { nextPhase, RECONNECT_BASE_MS, RECONNECT_MAX_MS, STALE_AFTER_INTERVALS }
 export { DatagramReceiver } from './datagram/receiver.ts';
 export { encodeFrame } from './frame.ts';
 export { CLOSE_POLICY, SUBSCRIBES_BURST, SUBSCRIBES_PER_SECOND, SUBSCRIPTIONS_MAX } from './limits.ts';
-export { parseClientFrame, parseOwnFrame } from './parse-client-frame.ts';
+export { parseOwnFrame } from './parse-client-frame.ts';
 export { parseServerFrame } from './parse-server-frame.ts';
 export { SchemaBook } from './schema-book.ts';

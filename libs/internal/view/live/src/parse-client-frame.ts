@@ -3,7 +3,7 @@
  * misspelt filter would show the wrong hosts.
  */
 import { Fault } from '@ringwatch/kernel';
-import { parseJson } from '@ringwatch/kernel/internal/text';
+import { parseJson } from '@ringwatch/kernel/text';
 import type { ClientFrame, HostFilter, MetricFilter, Position, SubscribeFrame } from './frame.ts';
 import {
   EVERY_MS_MAX,

@@ -4,7 +4,7 @@
  * was issued just before a rotation still works.
  */
 import type { Clock } from '@ringwatch/kernel';
-import type { PinnedCertificate } from '@ringwatch/tls/internal';
+import type { PinnedCertificate } from '@ringwatch/tls/authority';
 
 const DAY_MS = 86_400_000;
 export const ROTATE_EVERY_MS = DAY_MS;
@@ -50,6 +50,6 @@ export class CertificateRotation {
 
 async function createAt(nowMs: number): Promise<PinnedCertificate> {
   // The X.509 library is large, so a process loads it only if QUIC is enabled.
-  const { createPinnedCertificate } = await import('@ringwatch/tls/internal');
+  const { createPinnedCertificate } = await import('@ringwatch/tls/authority');
   return createPinnedCertificate(new Date(nowMs - VALID_BEFORE_MS), new Date(nowMs + VALID_AFTER_MS));
 }

@@ -1,7 +1,7 @@
 /** Locates the Deno binary, and builds the command line that confines it. */
 import { createRequire } from 'node:module';
 import { devNull } from 'node:os';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort } from '@ringwatch/kernel';
 
 const LIBC = process.platform === 'linux' ? '-glibc' : '';
 /** The optional dependency that contains Deno for this platform. */

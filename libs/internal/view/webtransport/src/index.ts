@@ -1,3 +1,3 @@
 export { findRuntime } from './deno-runtime.ts';
-export { WebTransportServer, type IssuedTicket, type WebTransportServerOptions } from './server.ts';
-export type { SessionHandler, WebTransportSession } from './session.ts';
+export { WebTransportServer, type IssuedTicket } from './server.ts';
+export type { WebTransportSession } from './session.ts';

@@ -1,6 +1,6 @@
 /** Writes one condition for the agent and for node exporter, from node exporter's metric names. */
 import { IMPORTED, mergedByHost, selectorOf, type Select, type Source } from '@ringwatch/host-measures';
-import { EXPORTER_ALIASES } from '@ringwatch/metrics/internal';
+import { EXPORTER_ALIASES } from '@ringwatch/metrics';
 
 const REPORTED = 'job="ringwatch"';
 /** Agents report often, so a short range suffices and costs less. A scrape may take place once a minute. */

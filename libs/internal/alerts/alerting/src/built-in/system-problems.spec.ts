@@ -1,4 +1,4 @@
-import type { StoredAlert } from '@ringwatch/cluster/internal';
+import type { StoredAlert } from '@ringwatch/cluster';
 import { expect, test } from 'vitest';
 import { listSystemProblems, listSystemWarnings } from './system-problems.ts';
 

@@ -1,7 +1,7 @@
 /** Derives the problems and warnings that `ringwatch health` prints from the firing built-in alerts. */
-import type { RuleAlerts } from '@ringwatch/cluster/internal';
+import type { RuleAlerts } from '@ringwatch/cluster';
 import { severityOfAlert, type Severity } from '@ringwatch/health';
-import { mayBeReportJob } from '@ringwatch/samples/internal';
+import { mayBeReportJob } from '@ringwatch/samples';
 import { BUILT_IN_RULES, isUnreservedKey } from '../built-in-rules.ts';
 import { stateOf, type Alert } from '../rule-state.ts';
 import { DATA_MISSING } from '../rule.ts';

@@ -1,6 +1,6 @@
 /** The latest state of each alert of one group, and the message that its receiver needs. */
-import { isFromFuture } from '@ringwatch/kernel/internal/future';
-import type { Delivery, DeliveryUpdate } from '@ringwatch/cluster/internal';
+import { isFromFuture } from '@ringwatch/kernel';
+import type { Delivery, DeliveryUpdate } from '@ringwatch/cluster';
 import type { AlertNotice } from '../rule.ts';
 import type { DeliveryLedger } from './delivery-ledger.ts';
 import type { MessageReceiver } from './receiver.ts';

@@ -14,7 +14,7 @@ import {
   type DeliveryUpdate,
   type MessageOutcome,
   type RecentMessage,
-} from '@ringwatch/cluster/internal';
+} from '@ringwatch/cluster';
 import { sleep, type Clock } from '@ringwatch/kernel';
 import type { AlertNotice } from '../rule.ts';
 

@@ -1,4 +1,4 @@
-import { DeliveryTable, type Silence } from '@ringwatch/cluster/internal';
+import { DeliveryTable, type Silence } from '@ringwatch/cluster';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';

@@ -5,7 +5,7 @@
  * 2. Delivery is at least once, provided that the caller repeats its alerts about every minute.
  * 3. With a log, the next leader repeats only a request that was in flight (delivery-ledger.ts).
  */
-import type { RecentMessage } from '@ringwatch/cluster/internal';
+import type { RecentMessage } from '@ringwatch/cluster';
 import { Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { isHeartbeat } from '../heartbeat.ts';
 import type { InhibitRule } from '../inhibition/inhibit-rule.ts';

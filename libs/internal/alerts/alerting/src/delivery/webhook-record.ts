@@ -1,6 +1,6 @@
 /** Decides which changes a plain webhook needs, from its record in the ledger. */
-import { isFromFuture } from '@ringwatch/kernel/internal/future';
-import type { Delivery, DeliveryUpdate, MessageOutcome } from '@ringwatch/cluster/internal';
+import { isFromFuture } from '@ringwatch/kernel';
+import type { Delivery, DeliveryUpdate, MessageOutcome } from '@ringwatch/cluster';
 import type { AlertNotice } from '../rule.ts';
 import { FiringAlerts } from './firing-alerts.ts';
 import type { ApiReceiver } from './receiver.ts';

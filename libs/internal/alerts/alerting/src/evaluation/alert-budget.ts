@@ -6,8 +6,7 @@
  * 3. A known alert keeps its capacity, so that it can resolve. In a rule with the isolation `hosts`, however,
  *    the hosts with the most alerts yield to the others.
  */
-import { Fault } from '@ringwatch/kernel';
-import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
+import { Fault, Holdings, Shares } from '@ringwatch/kernel';
 import { HOST_WEIGHT_MAX, rankByHost, type HostRank } from '../isolation/host-shares.ts';
 import type { Alert, Alerts } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';

@@ -3,7 +3,7 @@
  * and resolved alerts again every minute. It reads the store and not the outcome of an evaluation, so it also
  * sends a transition whose commit timed out and succeeded later.
  */
-import { alertIdOf } from '@ringwatch/cluster/internal';
+import { alertIdOf } from '@ringwatch/cluster';
 import { stateOf, type Alert, type Alerts } from '../rule-state.ts';
 import type { AlertNotice } from '../rule.ts';
 import type { AlertStore } from './alert-store.ts';

@@ -4,7 +4,7 @@
  *
  * A transition becomes visible only after it is committed.
  */
-import type { AlertOrigin, AlertsChange } from '@ringwatch/cluster/internal';
+import type { AlertOrigin, AlertsChange } from '@ringwatch/cluster';
 import type { Alert, Alerts } from '../rule-state.ts';
 import { DATA_MISSING, type Rule } from '../rule.ts';
 import { AlertBudget, type AlertLimits } from './alert-budget.ts';

@@ -1,7 +1,6 @@
 import { silentLogger, sleep, type Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import type { SampleBatch } from '@ringwatch/samples';
-import type { RequestHistograms } from '@ringwatch/samples/internal';
+import type { RequestHistograms, SampleBatch } from '@ringwatch/samples';
 import { onTestFinished } from 'vitest';
 import { stateOf, type RuleSample } from '../rule-state.ts';
 import type { AlertNotice, Rule } from '../rule.ts';

@@ -4,7 +4,7 @@
  * deliver its buffer. A firing alert continues. While many hosts return, no further alert begins to fire.
  */
 import type { Clock } from '@ringwatch/kernel';
-import { mayBeReportJob } from '@ringwatch/samples/internal';
+import { mayBeReportJob } from '@ringwatch/samples';
 import { retireAlerts, stateOf, type Alert, type Alerts } from '../rule-state.ts';
 
 /** Returns a test for the hosts whose partition accepts no writes, or undefined if all partitions do. */

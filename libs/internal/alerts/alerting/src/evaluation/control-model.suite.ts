@@ -4,18 +4,16 @@
  */
 import {
   CLUSTER_VERSION,
-  type ControlEntry,
   ControlState,
   encodeControl,
+  type AlertsChange,
+  type ControlEntry,
   type ControlSnapshot,
+  type DeliveriesChange,
+  type DeliveriesSnapshot,
+  type RuleAlerts,
+  type Silence,
 } from '@ringwatch/cluster';
-import type {
-  AlertsChange,
-  DeliveriesChange,
-  DeliveriesSnapshot,
-  RuleAlerts,
-  Silence,
-} from '@ringwatch/cluster/internal';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import type { DeliveryLog } from '../delivery/delivery-ledger.ts';
 import type { AlertLog } from './ports.ts';

@@ -1,6 +1,6 @@
 /** Evaluates the rules and sends their alerts while this broker leads the control group in one Raft term. */
 import { Fault, toFault } from '@ringwatch/kernel';
-import type { HistogramLimits } from '@ringwatch/samples/internal';
+import type { HistogramLimits } from '@ringwatch/samples';
 import type { Notifier } from '../delivery/notifier.ts';
 import { HOST_OFFLINE } from '../built-in/hosts.ts';
 import { HEARTBEAT, isHeartbeat } from '../heartbeat.ts';
@@ -32,14 +32,14 @@ export interface EvaluatorOptions extends DispatchOptions {
   /** Called when this broker begins to evaluate, some seconds before its first query. */
   readonly prepareQueries?: () => void;
   readonly write: WriteSamples;
-  /** @internal Returns the limits of recorded histograms. Default: those of the default settings. */
+  /** Returns the limits of recorded histograms. Default: those of the default settings. */
   readonly histogramLimits?: () => HistogramLimits | undefined;
   /** If false, `ALERTS` is not written. Default: true. */
   readonly hasAlertSeries?: boolean;
   readonly notifier: Pick<Notifier, 'send' | 'clear'>;
   readonly limits?: AlertLimits;
   readonly findBlockedHosts?: FindBlockedHosts;
-  /** @internal The dashboard's URL without a final slash, for the links of alerts. */
+  /** The dashboard's URL without a final slash, for the links of alerts. */
   readonly externalUrl?: string | undefined;
 }
 

@@ -1,8 +1,7 @@
 /** The interfaces through which the evaluator reaches the broker. The simulation implements them too. */
-import type { AlertsChange, Loss, RuleAlerts } from '@ringwatch/cluster/internal';
+import type { AlertsChange, Loss, RuleAlerts } from '@ringwatch/cluster';
 import type { Fault } from '@ringwatch/kernel';
-import type { SampleBatch } from '@ringwatch/samples';
-import type { RequestHistograms } from '@ringwatch/samples/internal';
+import type { RequestHistograms, SampleBatch } from '@ringwatch/samples';
 import type { RuleSample } from '../rule-state.ts';
 import type { AlertLabels, Rule } from '../rule.ts';
 import type { Expansion, RuleTemplates } from './expansion.ts';

@@ -1,7 +1,7 @@
 /** Decides which series the rules write during one leadership term: recorded series, and `ALERTS`. */
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import { listSelectors } from '@ringwatch/promql/internal';
-import type { HistogramLimits } from '@ringwatch/samples/internal';
+import type { HistogramLimits } from '@ringwatch/samples';
 import { alertSeries, recordedSeries } from '../derived-series.ts';
 import type { Rule } from '../rule.ts';
 import type { AlertStore } from './alert-store.ts';

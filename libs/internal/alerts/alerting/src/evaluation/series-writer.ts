@@ -7,13 +7,13 @@
  * 3. A rule has at most one write in flight, so a stalled partition builds no backlog.
  */
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
-import { SampleBatch } from '@ringwatch/samples';
 import {
   DEFAULT_HISTOGRAM_LIMITS,
   HistogramWriter,
+  SampleBatch,
   type HistogramLimits,
   type RequestHistograms,
-} from '@ringwatch/samples/internal';
+} from '@ringwatch/samples';
 import type { DerivedSeries } from '../derived-series.ts';
 import type { WriteSamples } from './ports.ts';
 

@@ -11,7 +11,7 @@
  * 4. Only a request that was in flight at a failover is repeated, and the mailbox gets no resolution of an
  *    alert that it never got.
  */
-import type { RuleAlerts } from '@ringwatch/cluster/internal';
+import type { RuleAlerts } from '@ringwatch/cluster';
 import { Fault, randomBelow, silentLogger, sleep } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import type { GroupMessage } from '../delivery/group-message.ts';

@@ -1,6 +1,6 @@
 /** Cuts a query result to the default limit of its rule. */
 import { Fault } from '@ringwatch/kernel';
-import { preview } from '@ringwatch/metrics/internal';
+import { preview } from '@ringwatch/metrics';
 import { chargedHostOf, HOST_WEIGHT_MAX } from '../isolation/host-shares.ts';
 import type { Alert, RuleSample } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';

@@ -1,6 +1,6 @@
 /** Assigns document keys to the rules of files, so that a repeated import changes nothing. */
 import { isDeepStrictEqual } from 'node:util';
-import { freeRuleKey } from '@ringwatch/kernel/internal/text';
+import { freeRuleKey } from '@ringwatch/kernel/text';
 import { builtInRule } from '../built-in-rules.ts';
 import type { RuleDocument } from '../rule-document.ts';
 import { pairRules, type FileRule, type ImportScope, type StoredRule } from './pair-rules.ts';

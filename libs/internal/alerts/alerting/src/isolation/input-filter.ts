@@ -1,6 +1,6 @@
 /** Chooses the series that one selector of a rule about hosts reads. */
 import { hash } from 'node:crypto';
-import { alertIdOf } from '@ringwatch/cluster/internal';
+import { alertIdOf } from '@ringwatch/cluster';
 import { HOST_KEY } from '@ringwatch/host-measures';
 import { METRIC_NAME } from '@ringwatch/promql';
 import type { AlertLabels } from '../rule.ts';

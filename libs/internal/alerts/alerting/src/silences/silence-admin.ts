@@ -1,10 +1,7 @@
 /** Validates, creates, expires and lists silences for a caller with a scope of hosts. */
 import type { HostScope } from '@ringwatch/access';
-import type { ControlEntry } from '@ringwatch/cluster';
-import { SILENCES_MAX, tooManySilences, type Silence } from '@ringwatch/cluster/internal';
-import { Fault, type Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { Holdings, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
+import { SILENCES_MAX, tooManySilences, type ControlEntry, type Silence } from '@ringwatch/cluster';
+import { Fault, hasFeature, Holdings, Shares, UNKNOWN_CLIENT, type Clock } from '@ringwatch/kernel';
 import { RegexBudget } from '@ringwatch/promql/internal';
 import { LabelFilter } from './label-filter.ts';
 

@@ -1,6 +1,6 @@
 /** Finds the silences of alerts. The work is done in time slices, because its thread also serves writes. */
 import { HostScope } from '@ringwatch/access';
-import type { Silence } from '@ringwatch/cluster/internal';
+import type { Silence } from '@ringwatch/cluster';
 import { TimeSlices, type Clock } from '@ringwatch/kernel';
 import { hostOf, ownLabelsOf } from '../rule-state.ts';
 import type { AlertIdentity, AlertLabels, AlertNotice } from '../rule.ts';

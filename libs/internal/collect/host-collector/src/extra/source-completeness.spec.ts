@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { FakeClock, MemoryLogger, SeededRandom } from '@ringwatch/kernel/fake';
-import { SOURCE_BY_METRIC, SOURCE_COMPLETE_KEYS } from '@ringwatch/metrics/internal';
+import { SOURCE_BY_METRIC, SOURCE_COMPLETE_KEYS } from '@ringwatch/metrics';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { HostCollector } from '../host-collector.ts';
 import { SourceCompleteness } from './source-completeness.ts';

@@ -7,7 +7,7 @@
  *    series from before a restart or a failure may still wait for its place in the schema.
  * 3. No text file has used one of its metrics. Text files may be partial.
  */
-import { SOURCE_BY_METRIC, SOURCE_COMPLETE_KEYS } from '@ringwatch/metrics/internal';
+import { SOURCE_BY_METRIC, SOURCE_COMPLETE_KEYS } from '@ringwatch/metrics';
 import type { Reading } from './extra-source.ts';
 
 /** The default lookback of PromQL, after which a series is absent anyway. */

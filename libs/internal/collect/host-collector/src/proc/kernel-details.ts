@@ -1,6 +1,5 @@
 /** Parses selected fields of `/proc/meminfo`, `/proc/vmstat` and the protocol statistics in `/proc/net`. */
-import { formatSeriesKey } from '@ringwatch/metrics';
-import { KERNEL_FIELDS } from '@ringwatch/metrics/internal';
+import { formatSeriesKey, KERNEL_FIELDS } from '@ringwatch/metrics';
 import type { Samples } from './samples.ts';
 
 const MEMINFO = keysOf('meminfo_bytes');

@@ -10,7 +10,7 @@
 import { isUtf8 } from 'node:buffer';
 import { Fault } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS, formatSeriesKey } from '@ringwatch/metrics';
-import { excerpt, parseSample, parseSeries } from '@ringwatch/scrape/internal/exposition';
+import { excerpt, parseSample, parseSeries } from '@ringwatch/scrape';
 
 /**
  * Returns the values by canonical series key.

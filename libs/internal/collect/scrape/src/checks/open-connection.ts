@@ -5,8 +5,7 @@
 import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
-import type { Clock } from '@ringwatch/kernel';
-import { stripBrackets } from '@ringwatch/kernel/internal/address';
+import { stripBrackets, type Clock } from '@ringwatch/kernel';
 import { tlsOptionsOf } from '../http-client.ts';
 import { toCheckFailure } from './check-failure.ts';
 import type { Observation } from './observation.ts';

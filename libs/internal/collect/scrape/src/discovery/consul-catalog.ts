@@ -2,8 +2,7 @@
  * `consul_sd_configs`. It polls over a few connections, so the number of services has no limit. Each service
  * keeps its last instances while its query fails.
  */
-import { sleep, toFault } from '@ringwatch/kernel';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort, sleep, toFault } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
 import { requestFault, type HttpSettings } from '../http-client.ts';
 import { redactUrl } from '../target.ts';

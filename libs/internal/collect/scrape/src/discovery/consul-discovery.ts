@@ -5,8 +5,7 @@
  * 2. While Consul is unreachable or denies the query, the last known targets stay.
  */
 import type { ConsulWatches, ServiceInstance, State, WatchStatesOptions } from '@ringwatch/consul-client';
-import { toFault } from '@ringwatch/kernel';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort, toFault } from '@ringwatch/kernel';
 import {
   labelsOfHost,
   targetOfAddress,

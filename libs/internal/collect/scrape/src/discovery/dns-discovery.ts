@@ -1,7 +1,7 @@
 /** `dns_sd_configs`: the records of one name. */
 import { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
 import { metaLabels, pollTargets, type DiscoveryContext, type LabelValues } from './polling.ts';
 

@@ -25,7 +25,7 @@ export interface FileDiscoveryOptions<T> extends FileSelection {
   /** A file that one of these discoveries reads, under any path, counts as missing. */
   readonly listOtherReaders?: () => readonly FileSelection[];
   readonly targetOf: TargetOf<T>;
-  /** Without it, a file with checks is invalid. @internal */
+  /** Without it, a file with checks is invalid. */
   readonly readChecks?: ReadChecks<T>;
   readonly clock: Clock;
   readonly onChange: (discovery: SourceState<T>) => void;

@@ -1,6 +1,6 @@
 /** Reads a target file once, as an agent would, for `ringwatch check-config`. */
 import { toFault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { fileChecksOf } from '../checks/file-checks.ts';
 import type { Discovery } from '../target.ts';
 import { readContent } from './file-discovery.ts';

@@ -5,7 +5,7 @@
  */
 import { parse as parsePath } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
-import { decodeText, findPasteError, parseJson } from '@ringwatch/kernel/internal/text';
+import { decodeText, findPasteError, parseJson } from '@ringwatch/kernel/text';
 import type { Labels } from '@ringwatch/metrics';
 import { targetOfAddress, type Discovery, type Target, type TargetDefaults } from '../target.ts';
 

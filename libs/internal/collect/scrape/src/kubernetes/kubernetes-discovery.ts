@@ -1,6 +1,5 @@
 /** `kubernetes_sd_configs`: watches the collections of a role in one namespace, and derives its targets. */
-import { toFault } from '@ringwatch/kernel';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort, toFault } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
 import { WHOLE_SOURCE, type DiscoveryContext } from '../discovery/polling.ts';
 import { readSecret, type HttpSettings, type Secret } from '../http-client.ts';

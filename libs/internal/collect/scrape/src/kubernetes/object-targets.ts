@@ -1,5 +1,5 @@
 /** The targets of nodes, pods, services and ingresses, with Prometheus' `__meta_kubernetes_*` labels. */
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
 import { metaLabels, type LabelValues } from '../discovery/polling.ts';
 import type {

@@ -27,10 +27,7 @@ export class ConfigReloader {
   lossySettings: readonly string[] = [];
   /** The names of the unsupported jobs of the running configuration. */
   skippedJobs: readonly string[] = [];
-  /**
-   * The patterns of the running configuration's `file_sd_configs`.
-   * @internal
-   */
+  /** The patterns of the running configuration's `file_sd_configs`. */
   filePatterns: readonly string[] = [];
   readonly #jobs: JobManager;
   #reloading = Promise.resolve();

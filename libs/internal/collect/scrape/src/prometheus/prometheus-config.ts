@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import type { Labels } from '@ringwatch/metrics';
 import { expandFiles } from './expand-files.ts';
 import { readAlerting, type AlertmanagerSet } from './read-alerting.ts';

@@ -1,6 +1,6 @@
 /** Reads one mapping of `prometheus.yml`. Every key gets a finding: an unread key is refused. */
 import { dirname, resolve } from 'node:path';
-import { findPasteError } from '@ringwatch/kernel/internal/text';
+import { findPasteError } from '@ringwatch/kernel/text';
 import type { Labels } from '@ringwatch/metrics';
 import { parseDuration } from '@ringwatch/promql';
 import { parseCount, YamlTree, type Entry, type Fields } from '@ringwatch/yaml-tree';

@@ -1,8 +1,7 @@
 /** Decodes the payload of a version 1 buffer record, which is a protobuf `Batch`. */
 import { Batch } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import { fromWire, type Report, type SchemaTable } from '@ringwatch/metrics';
-import { upgradeReport } from '@ringwatch/metrics/internal';
+import { fromWire, upgradeReport, type Report, type SchemaTable } from '@ringwatch/metrics';
 
 /**
  * @param table the schemas of earlier records of the segment; new ones are added. Their keys are not

@@ -1,16 +1,16 @@
 /** The disk queue of unacknowledged samples. A record is a deflated sample batch that fits one message. */
 import { constants, deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
-import { decodeSampleBatch } from '@ringwatch/samples';
 import {
   countListed,
   decodeListedBatch,
+  decodeSampleBatch,
   encodeListedBatch,
   listSamples,
   splitListed,
   type KeyList,
   type ListedBatch,
-} from '@ringwatch/samples/internal';
+} from '@ringwatch/samples';
 import {
   SegmentQueue,
   type PayloadCodec,

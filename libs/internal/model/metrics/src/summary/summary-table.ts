@@ -162,11 +162,6 @@ export class TableHead {
     return locations;
   }
 
-  /** @deprecated Use {@link locationsOf}. */
-  placesOf(keys: readonly number[]): SeriesLocation[] {
-    return this.locationsOf(keys);
-  }
-
   /**
    * Decodes one series into {@link STATS} numbers per row.
    * @param bytes the series' range of the body.

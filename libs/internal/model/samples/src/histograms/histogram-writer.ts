@@ -3,8 +3,7 @@
  * which are therefore limited, stored and counted as if the request had no histograms.
  */
 import { Fault } from '@ringwatch/kernel';
-import { metricName } from '@ringwatch/metrics';
-import { preview } from '@ringwatch/metrics/internal';
+import { metricName, preview } from '@ringwatch/metrics';
 import {
   CUSTOM_SCHEMA,
   reduceResolution,

@@ -1,8 +1,7 @@
 /** The directory of a host's pages in one window, and page schemas (docs/internals/formats/page.md). */
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
-import { SCHEMA_HASH_BYTES, schemaHash, type Schema } from '@ringwatch/metrics';
-import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
+import { ByteReader, ByteWriter, SCHEMA_HASH_BYTES, schemaHash, type Schema } from '@ringwatch/metrics';
 import { checksumOf, viewOf, type EncodedPage } from './page.ts';
 
 const VERSION = 1;

@@ -6,16 +6,20 @@
  */
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
-import { chunkSchemaHash, encodeChunkTable, openChunk, type Chunk, type Schema } from '@ringwatch/metrics';
 import {
   ByteReader,
   ByteWriter,
   chunkBytes,
+  chunkSchemaHash,
   declaredRows,
+  encodeChunkTable,
+  openChunk,
   OWN_COLUMNS,
   SAMPLES_MAX,
   withChunkLifetime,
-} from '@ringwatch/metrics/internal';
+  type Chunk,
+  type Schema,
+} from '@ringwatch/metrics';
 import type { SampleSeries } from '../sample-series.ts';
 import type { StoredPage } from '../sample-store.ts';
 

@@ -1,5 +1,5 @@
 /** The columns of a run of one series' rollups in a rollup page (docs/internals/formats/rollup-page.md). */
-import { readColumn, writeColumn, type ByteReader, type ByteWriter } from '@ringwatch/metrics/internal';
+import { readColumn, writeColumn, type ByteReader, type ByteWriter } from '@ringwatch/metrics';
 import { DAY_MS, rollupOfSample, slotEndMs, type Rollup } from './rollup.ts';
 
 export const DAY_HOURS = 24;

@@ -6,8 +6,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
-import { SCHEMA_HASH_BYTES, schemaHash, type Schema } from '@ringwatch/metrics';
-import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
+import { ByteReader, ByteWriter, SCHEMA_HASH_BYTES, schemaHash, type Schema } from '@ringwatch/metrics';
 import { checksumOf, corruptPage, PAGE_SERIES_MAX, viewOf, type EncodedPage } from '../pages/page.ts';
 import {
   DAY_HOURS,

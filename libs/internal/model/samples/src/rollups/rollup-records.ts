@@ -1,7 +1,6 @@
 /** Rollup pages as the records of a backup. */
 import { Fault } from '@ringwatch/kernel';
-import { formatSeriesKey, parseSeriesKey, schemaHash } from '@ringwatch/metrics';
-import type { RollupRecord } from '@ringwatch/metrics/internal';
+import { formatSeriesKey, parseSeriesKey, schemaHash, type RollupRecord } from '@ringwatch/metrics';
 import type { EncodedPage } from '../pages/page.ts';
 import { keyTooLongFault, SAMPLE_KEY_BYTES_MAX } from '../sample-request.ts';
 import type { StoredPage } from '../sample-store.ts';

@@ -5,10 +5,10 @@
  * A series that disappears and returns within an hour has one rollup for each stay, so that it never seems to
  * coexist with the series that replaced it.
  */
-import { addImportedSample, addRollup, rollupOfSample, type Rollup } from '@ringwatch/metrics/internal';
+import { addImportedSample, addRollup, rollupOfSample, type Rollup } from '@ringwatch/metrics';
 import type { SampleSeries } from '../sample-series.ts';
 
-export { MANY_FALLS, rollupOfSample, roundSums, type Rollup } from '@ringwatch/metrics/internal';
+export { MANY_FALLS, rollupOfSample, roundSums, type Rollup } from '@ringwatch/metrics';
 
 export const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;

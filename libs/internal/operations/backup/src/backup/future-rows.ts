@@ -1,5 +1,5 @@
 /** Lets a restore return the rows that a cluster accepted while its clock was ahead. */
-import { isFromFuture } from '@ringwatch/kernel/internal/future';
+import { isFromFuture } from '@ringwatch/kernel';
 import type { PlainReport } from '@ringwatch/metrics';
 import type { SampleLine } from '@ringwatch/samples';
 import type { RestoreSession } from './restore-session.ts';

@@ -2,8 +2,7 @@
 import { BrokerQueries } from '@ringwatch/broker-client';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { encodeBlock, type Report } from '@ringwatch/metrics';
-import { causeOfGap } from '@ringwatch/metrics/internal';
+import { causeOfGap, encodeBlock, type Report } from '@ringwatch/metrics';
 import { EXIT, Failure, retryRead, type BrokerApi, type SystemDescription } from '@ringwatch/operator-client';
 import { callReplicas, locateReplicas, onLeader, retryTransient } from '../transfer/replica-client.ts';
 import { readStored } from '../transfer/stored-duplicates.ts';

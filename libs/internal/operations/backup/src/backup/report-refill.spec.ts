@@ -1,6 +1,6 @@
 import { Fault } from '@ringwatch/kernel';
-import { summaryOf, type Summary } from '@ringwatch/metrics';
-import { encodeRollupRecord, reportOf, rollupRecordToJson } from '@ringwatch/metrics/internal';
+import { encodeRollupRecord, rollupRecordToJson, summaryOf, type Summary } from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { Failure } from '@ringwatch/operator-client';
 import { expect, test } from 'vitest';
 import type { RefillTarget } from './refill-target.ts';

@@ -4,6 +4,7 @@
  */
 import { Fault, isSystemHost } from '@ringwatch/kernel';
 import {
+  fillReport,
   JsonReportDecoder,
   LIMITS_CEILING,
   SchemaTable,
@@ -11,7 +12,6 @@ import {
   type PlainReport,
   type Report,
 } from '@ringwatch/metrics';
-import { fillReport } from '@ringwatch/metrics/internal';
 import { Failure, plural } from '@ringwatch/operator-client';
 import { isSampleLine, type SampleLine } from '@ringwatch/samples';
 import type { RefillTarget } from './refill-target.ts';

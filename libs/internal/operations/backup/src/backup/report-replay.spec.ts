@@ -1,6 +1,5 @@
 import { Readable } from 'node:stream';
-import type { Labels, PlainReport } from '@ringwatch/metrics';
-import { decodeRollupRecord, rollupRecordFromJson } from '@ringwatch/metrics/internal';
+import { decodeRollupRecord, rollupRecordFromJson, type Labels, type PlainReport } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { ReportReplay } from './report-replay.ts';
 

@@ -9,8 +9,10 @@
  * Tested by report-replay.spec.ts.
  */
 import {
+  encodeRollupRecord,
   JsonReportDecoder,
   LIMITS_CEILING,
+  rollupRecordToJson,
   sameLabels,
   SchemaTable,
   summaryOf,
@@ -19,7 +21,6 @@ import {
   type Report,
   type Summary,
 } from '@ringwatch/metrics';
-import { encodeRollupRecord, rollupRecordToJson } from '@ringwatch/metrics/internal';
 import type { HostRollups } from '@ringwatch/operator-client';
 import { Replay, type Cutoffs, type Retentions } from './replay.ts';
 

@@ -1,5 +1,5 @@
 /** Keeps all active brokers in restore mode, and sends rollups to each store. */
-import { isReplaced } from '@ringwatch/cluster/internal';
+import { isReplaced } from '@ringwatch/cluster';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   BackupRoutes,

@@ -1,8 +1,7 @@
 /** Rollups bypass the log, so a restore also sends the samples that recreate their hosts' records. */
-import { rollupRecordFromJson } from '@ringwatch/metrics/internal';
+import { rollupRecordFromJson } from '@ringwatch/metrics';
 import type { HostRollups } from '@ringwatch/operator-client';
-import { toSampleLines, type SampleLine } from '@ringwatch/samples';
-import { HostAnchors, pageOfRecord } from '@ringwatch/samples/internal';
+import { HostAnchors, pageOfRecord, toSampleLines, type SampleLine } from '@ringwatch/samples';
 
 export class RollupAnchors {
   readonly #byHost = new Map<string, HostAnchors>();

@@ -1,7 +1,6 @@
-import type { Summary } from '@ringwatch/metrics';
-import { decodeRollupRecord, rollupRecordFromJson, uniteHours } from '@ringwatch/metrics/internal';
+import { decodeRollupRecord, rollupRecordFromJson, uniteHours, type Summary } from '@ringwatch/metrics';
 import type { BackupRoutes, HostRollups } from '@ringwatch/operator-client';
-import { isPageRecord } from '@ringwatch/samples/internal';
+import { isPageRecord } from '@ringwatch/samples';
 
 const HOUR_SECONDS = 3_600;
 

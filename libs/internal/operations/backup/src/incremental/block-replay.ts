@@ -12,11 +12,16 @@ import {
   type FoundSeries,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
-import { STATS, toPlain, type Summary } from '@ringwatch/metrics';
-import { encodeRollupRecord, rollupRecordToJson, type RollupRecord } from '@ringwatch/metrics/internal';
+import {
+  encodeRollupRecord,
+  rollupRecordToJson,
+  STATS,
+  toPlain,
+  type RollupRecord,
+  type Summary,
+} from '@ringwatch/metrics';
 import type { HostRollups } from '@ringwatch/operator-client';
-import { toSampleLines } from '@ringwatch/samples';
-import { recordOfPage } from '@ringwatch/samples/internal';
+import { recordOfPage, toSampleLines } from '@ringwatch/samples';
 import type { Pages } from '../backup/restore-backup.ts';
 
 const HOUR_SECONDS = 3_600;

@@ -12,7 +12,7 @@ import {
   throttleProgress,
   type BrokerApi,
 } from '@ringwatch/operator-client';
-import { dayStartMs } from '@ringwatch/samples/internal';
+import { dayStartMs } from '@ringwatch/samples';
 import { filesOf } from '../backup/backup-folder.ts';
 import { verifyFile } from '../backup/part-files.ts';
 import {

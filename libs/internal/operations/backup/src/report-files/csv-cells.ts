@@ -8,7 +8,7 @@
  * Import recognises their rows with {@link literalRow}. They never quoted the timestamp, so export quotes it
  * to mark a row that has an escaped host id.
  */
-import { CSV_FORMULA, spreadsheetCell, textCell } from '@ringwatch/kernel/internal/text';
+import { CSV_FORMULA, spreadsheetCell, textCell } from '@ringwatch/kernel/text';
 
 /** Returns the first two cells of a row. */
 export function hostAndTimeCells(hostId: string, timestamp: number): string {

@@ -1,6 +1,6 @@
 /** CSV with one row per value. Export follows RFC 4180, with line feeds. Import also reads other dialects. */
 import { valueAt, type Report, type Schema } from '@ringwatch/metrics';
-import { textCell } from '@ringwatch/kernel/internal/text';
+import { textCell } from '@ringwatch/kernel/text';
 import { hostAndTimeCells, valueCell } from './csv-cells.ts';
 import { findHeader, HEADER, HEADER_SEARCH_CHARS } from './csv-header.ts';
 import { csvRecords } from './csv-records.ts';

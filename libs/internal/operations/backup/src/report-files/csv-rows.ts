@@ -1,5 +1,5 @@
 /** Converts the records of a CSV file with a row per value. */
-import { textCell } from '@ringwatch/kernel/internal/text';
+import { textCell } from '@ringwatch/kernel/text';
 import { literalRow, unescapeHost } from './csv-cells.ts';
 import { findColumn, HEADER, type CsvHeader } from './csv-header.ts';
 import type { CsvRecord } from './csv-records.ts';

@@ -1,5 +1,5 @@
 /** Parses the times and numbers of a CSV file. Each error names the line, the column and the cell. */
-import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/internal/text';
+import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/text';
 import { Failure, plural } from '@ringwatch/operator-client';
 import type { CsvHeader } from './csv-header.ts';
 import { CsvNumbers, type Refuse } from './csv-numbers.ts';

@@ -1,6 +1,6 @@
 /** One JSON report per line, as `POST /api/v1/reports` accepts it. This format keeps every field. */
 import { toFault } from '@ringwatch/kernel';
-import { parseJson } from '@ringwatch/kernel/internal/text';
+import { parseJson } from '@ringwatch/kernel/text';
 import { encodeJsonReport } from '@ringwatch/metrics';
 import { Failure } from '@ringwatch/operator-client';
 import type { ReportFormat } from './report-format.ts';

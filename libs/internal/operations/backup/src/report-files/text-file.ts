@@ -4,7 +4,7 @@ import process from 'node:process';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { TextStreamDecoder } from '@ringwatch/kernel/internal/text';
+import { TextStreamDecoder } from '@ringwatch/kernel/text';
 import type { Report } from '@ringwatch/metrics';
 import { Failure } from '@ringwatch/operator-client';
 

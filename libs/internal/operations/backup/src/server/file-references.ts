@@ -1,6 +1,6 @@
 /** Finds and rewrites the paths in `start.yml`, a receivers file and a Prometheus configuration. */
 import { dirname, resolve } from 'node:path';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { YamlTree, type Entry } from '@ringwatch/yaml-tree';
 import type { ServerFile, Syntax } from './server-part.ts';
 

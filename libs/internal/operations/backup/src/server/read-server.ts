@@ -4,7 +4,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
 import { EXIT, Failure, tryParseJson, type BrokerApi } from '@ringwatch/operator-client';
-import { expandFiles } from '@ringwatch/scrape/internal/prometheus';
+import { expandFiles } from '@ringwatch/scrape/prometheus';
 import { findReferences } from './file-references.ts';
 import {
   SERVER_BYTES_MAX,

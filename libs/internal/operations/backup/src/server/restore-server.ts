@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import {
   EXIT,
   Failure,

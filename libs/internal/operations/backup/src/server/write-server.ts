@@ -4,7 +4,7 @@ import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
 import { EXIT, Failure } from '@ringwatch/operator-client';
-import { expandFiles } from '@ringwatch/scrape/internal/prometheus';
+import { expandFiles } from '@ringwatch/scrape/prometheus';
 import { rewriteReferences } from './file-references.ts';
 import type { Server } from './server-part.ts';
 

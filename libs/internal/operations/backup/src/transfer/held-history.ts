@@ -1,5 +1,5 @@
 /** Reads measure the retention from the broker's clock, so a copy may omit the history that a hold keeps. */
-import { describeDuration } from '@ringwatch/kernel/internal/duration';
+import { describeDuration } from '@ringwatch/kernel';
 import type { BrokerApi, Retention } from '@ringwatch/operator-client';
 
 export interface HeldHistory {

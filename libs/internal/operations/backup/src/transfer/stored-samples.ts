@@ -9,8 +9,7 @@ import type { BrokerQueries } from '@ringwatch/broker-client';
 import type { QueryRequest } from '@ringwatch/contracts';
 import type { RangeSeconds } from '@ringwatch/history-blocks';
 import { compileGlob, toFault } from '@ringwatch/kernel';
-import { metricName } from '@ringwatch/metrics';
-import { SeriesSelector } from '@ringwatch/metrics/internal';
+import { metricName, SeriesSelector } from '@ringwatch/metrics';
 import type { SampleLine } from '@ringwatch/samples';
 import { HostExport, type ExportSelection } from './host-export.ts';
 

@@ -1,7 +1,7 @@
 /** Reads and validates an inventory, and every file that it names. It writes nothing. */
 import { dirname, resolve } from 'node:path';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { YamlTree, type LineError } from '@ringwatch/yaml-tree';
 import { readInputFile } from './input-file.ts';
 import { machinesWith, type Inventory, type Machine } from './inventory.ts';

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { isLoopback } from '@ringwatch/kernel/internal/address';
+import { isLoopback } from '@ringwatch/kernel';
 import { APPS, type App, type Machine, type Settings } from './inventory.ts';
 import { show, type Mapping } from './mapping.ts';
 import { readSettings, type SettingsByApp } from './read-settings.ts';

@@ -2,9 +2,8 @@
 import { hash } from 'node:crypto';
 import { basename, dirname, relative, resolve } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
-import { checkReceiversFile } from '@ringwatch/receivers';
-import { inspectReceiversFile } from '@ringwatch/receivers/internal';
+import { decodeText } from '@ringwatch/kernel/text';
+import { checkReceiversFile, inspectReceiversFile } from '@ringwatch/receivers';
 import { YamlTree, type Entry } from '@ringwatch/yaml-tree';
 import { GENERATED, quoteYaml, toLines } from '../output/quote.ts';
 import { readInputFile } from './input-file.ts';

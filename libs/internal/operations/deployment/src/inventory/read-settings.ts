@@ -1,5 +1,5 @@
 /** Reads a `settings` section, and checks its keys and their types against the apps' flags. */
-import { parseSize, SIZE_FORMS } from '@ringwatch/kernel/internal/text';
+import { parseSize, SIZE_FORMS } from '@ringwatch/kernel/text';
 import { APP_FLAGS } from '../gen/app-flags.ts';
 import { APPS, type App, type Settings, type SettingValue } from './inventory.ts';
 import type { Mapping } from './mapping.ts';

@@ -3,7 +3,7 @@
  * allows white space, quotes, `$`, `%` or a leading `-`, so these values need no escaping.
  */
 import { isIP, SocketAddress } from 'node:net';
-import { isWildcard, stripBrackets } from '@ringwatch/kernel/internal/address';
+import { isWildcard, stripBrackets } from '@ringwatch/kernel';
 
 export interface ValueFormat {
   readonly accepts: (text: string) => boolean;

@@ -1,5 +1,5 @@
 /** The addresses at which the processes of an inventory are reached. */
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort } from '@ringwatch/kernel';
 import { machinesWith, type App, type Inventory, type Machine } from '../inventory/inventory.ts';
 
 /** An app's default ports are this base plus the offset of the flag. */

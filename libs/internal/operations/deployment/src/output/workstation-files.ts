@@ -1,5 +1,5 @@
 /** The files that stay on the workstation: its variables, and the scripts that apply the deployment. */
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import type { Consul, Files, Inventory } from '../inventory/inventory.ts';
 import type { OutputFolder } from '../output-folder.ts';
 import { certificateFolderOf } from '../secrets/certificates.ts';

@@ -8,6 +8,8 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import {
+  createTokenRule,
+  DEFAULT_ROLES,
   formatToken,
   parseToken,
   readAccess,
@@ -15,10 +17,9 @@ import {
   type AccessDocument,
   type TokenParts,
 } from '@ringwatch/access';
-import { createTokenRule, DEFAULT_ROLES } from '@ringwatch/access/internal';
 import { ALL_FAMILIES } from '@ringwatch/config-store';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
 import type { OutputFolder } from '../output-folder.ts';
 

@@ -9,8 +9,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { formatToken, parseToken, TOKEN_BYTES, type TokenParts } from '@ringwatch/access';
-import { createTokenRule } from '@ringwatch/access/internal';
+import { createTokenRule, formatToken, parseToken, TOKEN_BYTES, type TokenParts } from '@ringwatch/access';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import { checkJoinableId, JOIN_TOKEN_VARIABLE, type HostGrant } from '../join-protocol.ts';
 import { readIfPresent, trustsKey, updateAuthority, writePrivate, type AgentPaths } from './agent-files.ts';

@@ -1,3 +1,3 @@
 export type { SavedFlags } from './agent-flags.ts';
 export { joinMachine, type JoinedAgent } from './join-machine.ts';
-export { JOIN_USAGE, parseJoinOptions, type JoinOptions } from './join-options.ts';
+export { JOIN_USAGE, parseJoinOptions } from './join-options.ts';

@@ -6,7 +6,7 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { JOIN_TOKEN_VARIABLE } from '../join-protocol.ts';
 import { readProxyVariables, type ProxyVariables } from './join-route.ts';
 

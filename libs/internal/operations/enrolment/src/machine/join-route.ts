@@ -1,8 +1,8 @@
 /** Chooses between a direct connection to the server and a tunnel through an HTTP proxy. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { parseHostPort } from '@ringwatch/kernel/internal/address';
-import { openTunnel, selectProxy } from '@ringwatch/scrape/internal/proxy';
+import { parseHostPort } from '@ringwatch/kernel';
+import { openTunnel, selectProxy } from '@ringwatch/scrape';
 
 const CONNECT_MS = 5_000;
 

@@ -1,6 +1,12 @@
 /** Compares random sequences of joins, revocations and releases with a model. */
-import { AccessRules, formatToken, parseToken, TOKEN_BYTES, type AccessDocument } from '@ringwatch/access';
-import { createTokenRule } from '@ringwatch/access/internal';
+import {
+  AccessRules,
+  createTokenRule,
+  formatToken,
+  parseToken,
+  TOKEN_BYTES,
+  type AccessDocument,
+} from '@ringwatch/access';
 import { randomBelow, type Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';

@@ -10,8 +10,13 @@
  *
  * Tested by enrolment-model.spec.ts.
  */
-import { AccessRules, type AccessDocument, type TokenParts, type TokenRule } from '@ringwatch/access';
-import { createTokenRule } from '@ringwatch/access/internal';
+import {
+  AccessRules,
+  createTokenRule,
+  type AccessDocument,
+  type TokenParts,
+  type TokenRule,
+} from '@ringwatch/access';
 import { Fault } from '@ringwatch/kernel';
 import { checkJoinableId, type EnrolRequest } from '../join-protocol.ts';
 

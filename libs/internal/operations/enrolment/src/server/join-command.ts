@@ -1,5 +1,5 @@
-import { stripBrackets } from '@ringwatch/kernel/internal/address';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { stripBrackets } from '@ringwatch/kernel';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { JOIN_PATHS, JOIN_TOKEN_VARIABLE } from '../join-protocol.ts';
 import { PACKAGE_FOLDER } from './agent-package.ts';
 import { toPackageId } from './package-files.ts';

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { readAccess, type AccessDocument } from '@ringwatch/access';
 import { Fault, Semaphore, sleep, toFault, type Clock } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { acquireFileLock, replaceFile } from '@ringwatch/kernel/system';
 
 const QUEUED_CHANGES_MAX = 200;

@@ -1,6 +1,6 @@
 /** Writes the files that describe a start. A refused start changes none of them. */
 import { toFault } from '@ringwatch/kernel';
-import { identifyProcess } from '@ringwatch/kernel/internal/process-identity';
+import { identifyProcess } from '@ringwatch/kernel/system';
 import type { Endpoints } from '../endpoints.ts';
 import { writeLastStart } from './last-start.ts';
 import type { SecuredSystem } from '../listen/secured-system.ts';

@@ -1,8 +1,7 @@
 /** The file from which the CLI learns the addresses and the credentials of a folder's running system. */
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { identifyProcess, isProcessAlive } from '@ringwatch/kernel/internal/process-identity';
-import { replaceFile } from '@ringwatch/kernel/system';
+import { identifyProcess, isProcessAlive, replaceFile } from '@ringwatch/kernel/system';
 
 const FILE = 'running.json';
 const FORMAT = 1;

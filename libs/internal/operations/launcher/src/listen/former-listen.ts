@@ -1,7 +1,7 @@
 /** Tells the apps where the joined machines are listed, if a start may have locked them out. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { findMove, readListenRecord } from './listen-record.ts';
 import type { Endpoints } from '../endpoints.ts';
 import type { StartOptions } from '../start-options.ts';

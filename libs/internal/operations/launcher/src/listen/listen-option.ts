@@ -1,7 +1,7 @@
 /** The flags `--listen` and `--advertise` of the launcher. */
 import { isIP } from 'node:net';
-import { isWildcard, stripBrackets, toCanonicalHost } from '@ringwatch/kernel/internal/address';
-import { reachableAddress } from '@ringwatch/kernel/internal/reachable-address';
+import { isWildcard, stripBrackets, toCanonicalHost } from '@ringwatch/kernel';
+import { reachableAddress } from '@ringwatch/kernel/system';
 
 export interface ListenOption {
   /** The address to bind: an IP address, a wildcard or a host name. */

@@ -1,7 +1,7 @@
 /** The file with which a data folder remembers the addresses that `start --listen` gave to its agents. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { replaceFile } from '@ringwatch/kernel/system';
 import type { Ports } from '../ports.ts';
 import type { ListenOption } from './listen-option.ts';

@@ -1,6 +1,6 @@
 /** The launcher's messages about `--listen`. */
 import type { JoinInvitation } from '@ringwatch/enrolment';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import type { Endpoints } from '../endpoints.ts';
 import type { AddressMove, ListenRecord } from './listen-record.ts';
 import type { SecuredSystem } from './secured-system.ts';

@@ -14,10 +14,8 @@ import {
   type JoinInvitation,
   type JoinSettings,
 } from '@ringwatch/enrolment';
-import { silentLogger, toFault } from '@ringwatch/kernel';
-import { isWildcard } from '@ringwatch/kernel/internal/address';
-import { replaceFile, systemClock } from '@ringwatch/kernel/system';
-import { reachableAddress } from '@ringwatch/kernel/internal/reachable-address';
+import { isWildcard, silentLogger, toFault } from '@ringwatch/kernel';
+import { reachableAddress, replaceFile, systemClock } from '@ringwatch/kernel/system';
 import type { Role } from '@ringwatch/tls';
 import type { CertificateSubject } from '@ringwatch/tls/authority';
 import type { App } from '../processes/app-bundles.ts';

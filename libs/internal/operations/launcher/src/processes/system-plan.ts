@@ -1,6 +1,6 @@
 /** The processes of a system on one machine, with their flags and variables. */
 import { join } from 'node:path';
-import { isBlankFile } from '@ringwatch/kernel/internal/blank-file';
+import { isBlankFile } from '@ringwatch/kernel/system';
 import type { App } from './app-bundles.ts';
 import { chooseCopyUrl } from '../servers/config-copy.ts';
 import type { Endpoints } from '../endpoints.ts';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { get as getHttp, type IncomingMessage } from 'node:http';
 import { get as getHttps, type RequestOptions } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import {
   ACCEPTED,
   ATTEMPT_MS,

@@ -4,7 +4,7 @@ import {
   listActiveWriters,
   readIdleMs,
   readKeySpaceWriters,
-} from '@ringwatch/metrics-store/internal/key-space-writers';
+} from '@ringwatch/metrics-store/key-space-writers';
 import { RedisClient } from '@ringwatch/redis-client';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 

@@ -9,7 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
-import { formatHostPort, stripBrackets } from '@ringwatch/kernel/internal/address';
+import { formatHostPort, stripBrackets } from '@ringwatch/kernel';
 import { probeConsul, type ConsulSecrets } from './consul-probe.ts';
 import {
   ACCEPTED,
@@ -22,7 +22,7 @@ import {
   type Attempt,
 } from './probe-attempt.ts';
 import { redisGroupOf, type RedisGroup, type ServerKind } from './server-urls.ts';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 
 const RETRY_FOR_MS = 5_000;
 const INTERVAL_MS = 200;

@@ -1,7 +1,7 @@
 /** The file `start.yml` of a data folder, and its secret values in `secrets/start.yml`. */
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { YamlTree, type Entry } from '@ringwatch/yaml-tree';
 import {

@@ -1,6 +1,6 @@
 /** Prints the summary of a system that is up, and the notices that need a running system. */
 import { toFault } from '@ringwatch/kernel';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import type { Endpoints } from '../endpoints.ts';
 import { finaliseHint } from './finalise-hint.ts';
 import {

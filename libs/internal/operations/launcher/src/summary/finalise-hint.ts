@@ -1,6 +1,6 @@
 /** Reminds the user to finalise an upgrade. The launcher upgrades all its brokers at once, so it is due. */
 import { CLUSTER_VERSION } from '@ringwatch/cluster';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature } from '@ringwatch/kernel';
 import { getJson, type GetJson } from '../local-json.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** The findings of the health checks that a start prints. */
 import { listStartWarnings, type BrokerEvidence, type ProcessEvidence } from '@ringwatch/health';
-import { describeDuration, parseDuration } from '@ringwatch/kernel/internal/duration';
+import { describeDuration, parseDuration } from '@ringwatch/kernel';
 import type { Status } from '@ringwatch/operator-client';
 import { getJson, type GetJson } from '../local-json.ts';
 

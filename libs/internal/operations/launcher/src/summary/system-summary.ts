@@ -1,6 +1,6 @@
 /** The text and the JSON that the launcher prints when the system is up. */
 import { basename, dirname } from 'node:path';
-import { quoteShell } from '@ringwatch/kernel/internal/text';
+import { quoteShell } from '@ringwatch/kernel/text';
 import { describeCopy } from '../servers/config-copy.ts';
 import type { Endpoints } from '../endpoints.ts';
 import { brokerNames } from '../ports.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { compileGlob } from '@ringwatch/kernel';
-import type { JsonRollupRecord } from '@ringwatch/metrics/internal';
+import type { JsonRollupRecord } from '@ringwatch/metrics';
 import type { AddedLater } from './added-later.ts';
 import { Failure, type BrokerApi } from './broker-api.ts';
 import { EXIT } from './exit-codes.ts';

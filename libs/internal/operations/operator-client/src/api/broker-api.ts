@@ -5,14 +5,14 @@ import type { BrokerQueriesOptions } from '@ringwatch/broker-client';
 import type { ClusterPlan } from '@ringwatch/cluster';
 import type { Cluster } from '@ringwatch/contracts';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
-import { formatHostPort, isWildcard, parseHostPort } from '@ringwatch/kernel/internal/address';
+import { formatHostPort, isWildcard, parseHostPort } from '@ringwatch/kernel';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { BrokerAddresses } from './broker-addresses.ts';
 import { ElectionWait, lacksLeader } from './election-wait.ts';
 import { EXIT } from './exit-codes.ts';
 import { certificatesIn, send, trustFor, tryParseJson } from './http-request.ts';
 import type { Content, Credentials, HttpResponse } from './http-request.ts';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 
 export interface GlobalFlags {
   /** One address, or several separated by commas. */

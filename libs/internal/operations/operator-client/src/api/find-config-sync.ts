@@ -1,13 +1,7 @@
 /** Finds config-sync through `--config-sync` or through a broker. */
 import { lookup } from 'node:dns/promises';
 import { networkInterfaces } from 'node:os';
-import {
-  formatHostPort,
-  isLoopback,
-  isWildcard,
-  parseHostPort,
-  stripBrackets,
-} from '@ringwatch/kernel/internal/address';
+import { formatHostPort, isLoopback, isWildcard, parseHostPort, stripBrackets } from '@ringwatch/kernel';
 import { BackupRoutes, type SystemDescription } from './backup-routes.ts';
 import { BrokerApi, Failure, type GlobalFlags } from './broker-api.ts';
 import { EXIT } from './exit-codes.ts';

@@ -1,4 +1,4 @@
-import { parseTime, TIME_FORMS } from '@ringwatch/kernel/internal/text';
+import { parseTime, TIME_FORMS } from '@ringwatch/kernel/text';
 import { timeUnitFault } from '@ringwatch/metrics';
 import { Failure } from '../api/broker-api.ts';
 import { EXIT } from '../api/exit-codes.ts';

@@ -1,7 +1,7 @@
 /** Finds the periods in which alerts fired, from the series `ALERTS`. */
-import { LabelFilter } from '@ringwatch/alerting/internal';
+import { LabelFilter } from '@ringwatch/alerting';
 import { Fault } from '@ringwatch/kernel';
-import { seriesOfResult } from '@ringwatch/kernel/internal/text';
+import { seriesOfResult } from '@ringwatch/kernel/text';
 import type { HistoryQuery, HistoryResponse } from './alert-schemas.ts';
 import type { QueryRange } from './preview-alert.ts';
 

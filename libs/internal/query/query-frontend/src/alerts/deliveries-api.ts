@@ -1,6 +1,5 @@
 /** Lists the recent messages of the brokers and of this gateway. */
-import type { Notifier } from '@ringwatch/alerting';
-import type { RecentMessage } from '@ringwatch/alerting/internal';
+import type { Notifier, RecentMessage } from '@ringwatch/alerting';
 import type { AlertClient } from '@ringwatch/broker-client/internal';
 import { toFault } from '@ringwatch/kernel';
 import { brokerFault } from '../broker-fault.ts';

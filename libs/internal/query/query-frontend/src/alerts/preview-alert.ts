@@ -1,7 +1,7 @@
 /** Replays a draft of an alerting rule over past data, as `ringwatch rules preview` does. */
 import { checkRuleDocument, previewRule, ruleOf, type PreviewSeries } from '@ringwatch/alerting';
 import { Fault } from '@ringwatch/kernel';
-import { listSamples, seriesOfResult, type QueryData } from '@ringwatch/kernel/internal/text';
+import { listSamples, seriesOfResult, type QueryData } from '@ringwatch/kernel/text';
 import { parseSampleValue } from '@ringwatch/promql';
 import type { PreviewBody, PreviewResponse } from './preview-schemas.ts';
 

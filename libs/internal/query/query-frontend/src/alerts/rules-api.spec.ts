@@ -1,6 +1,5 @@
 import { HostScope } from '@ringwatch/access';
-import { ClusterWatch } from '@ringwatch/alerting';
-import { SilenceIndex } from '@ringwatch/alerting/internal';
+import { ClusterWatch, SilenceIndex } from '@ringwatch/alerting';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test, vi } from 'vitest';
 import { Parameters } from '../parameters.ts';

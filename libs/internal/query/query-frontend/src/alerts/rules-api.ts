@@ -2,8 +2,13 @@
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import type { HostScope } from '@ringwatch/access';
-import { encodeRules, type ClusterWatch } from '@ringwatch/alerting';
-import { LISTING_BYTES_MAX, type AlertRoutes, type SilenceIndex } from '@ringwatch/alerting/internal';
+import {
+  encodeRules,
+  LISTING_BYTES_MAX,
+  type AlertRoutes,
+  type ClusterWatch,
+  type SilenceIndex,
+} from '@ringwatch/alerting';
 import type { BrokerQueries } from '@ringwatch/broker-client';
 import type { GetRulesRequest } from '@ringwatch/contracts';
 import { toFault } from '@ringwatch/kernel';

@@ -1,7 +1,7 @@
 /** Passes requests about silences and receivers to the brokers. */
 import { randomBytes } from 'node:crypto';
 import { HostScope } from '@ringwatch/access';
-import { authorOf, listTestWarnings } from '@ringwatch/alerting/internal';
+import { authorOf, listTestWarnings } from '@ringwatch/alerting';
 import type { AlertClient } from '@ringwatch/broker-client/internal';
 import type { ChangeSilenceRequest, SilencesReply } from '@ringwatch/contracts';
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';

@@ -4,7 +4,7 @@
  */
 import type { QueryRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import { causeOfGap, isRetentionGap } from '@ringwatch/metrics/internal';
+import { causeOfGap, isRetentionGap } from '@ringwatch/metrics';
 import { CHUNKED_TYPE, decodeReadRequest, PROTOBUF_TYPE, type ReadQuery } from '@ringwatch/remote-read';
 import type { PrometheusApi, UncachedRequest } from './prometheus-api.ts';
 

@@ -2,7 +2,7 @@
 import type { AlertClient } from '@ringwatch/broker-client/internal';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { formatDuration } from '@ringwatch/promql/internal';
-import { TargetListing } from '@ringwatch/scrape/internal/listing';
+import { TargetListing } from '@ringwatch/scrape';
 import type { RulesRequest } from '../alerts/rules-api.ts';
 import { brokerFault } from '../broker-fault.ts';
 import { invalidParameter } from '../parameters.ts';

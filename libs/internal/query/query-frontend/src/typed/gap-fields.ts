@@ -1,7 +1,7 @@
 /** Encodes the gaps of a broker's response for the REST API. */
 import { describeMissing } from '@ringwatch/broker-client';
 import type { Missing } from '@ringwatch/contracts';
-import { causeOfGap } from '@ringwatch/metrics/internal';
+import { causeOfGap } from '@ringwatch/metrics';
 import type { z } from 'zod';
 import type { latestResponse } from './response-schemas.ts';
 

@@ -3,9 +3,8 @@
  * is incomplete, the response states what is missing and how stale it is.
  */
 import { Fault } from '@ringwatch/kernel';
-import type { LatestTable } from '@ringwatch/live';
+import type { LatestTable, ReportFeed } from '@ringwatch/live';
 import type { z } from 'zod';
-import type { ReportFeed } from '@ringwatch/live/internal';
 import type { GapFields } from './gap-fields.ts';
 import type { labelsResponse, metricNamesResponse } from './response-schemas.ts';
 import type { labelsQuery, metricNamesQuery } from './rest-schemas.ts';

@@ -21,10 +21,9 @@ import {
   type ListHostsReply,
 } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
-import type { LatestTable, LiveReport } from '@ringwatch/live';
+import type { LatestTable, LiveReport, ReportFeed } from '@ringwatch/live';
 import { reportsOfResponse, queriedSeriesKey, MetricSelection, toPlain } from '@ringwatch/metrics';
 import type { z } from 'zod';
-import type { ReportFeed } from '@ringwatch/live/internal';
 import { brokerFault } from '../broker-fault.ts';
 import { explainOf } from '../cache/cache-parameters.ts';
 import { brokerExplanation } from '../cache/query-cache.ts';

@@ -1,5 +1,5 @@
 /** Converts the times of a typed query to Unix seconds, before its parameters are validated. */
-import { parseTime } from '@ringwatch/kernel/internal/text';
+import { parseTime } from '@ringwatch/kernel/text';
 
 const TIME_PARAMETERS = new Set(['at', 'start', 'end']);
 

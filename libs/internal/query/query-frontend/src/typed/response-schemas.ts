@@ -1,7 +1,7 @@
 /** The schemas of REST responses. They type the handlers and generate the OpenAPI document. */
 import { RIGHTS } from '@ringwatch/access';
 import { FAULT_CODES } from '@ringwatch/kernel';
-import { GAP_CAUSES } from '@ringwatch/metrics/internal';
+import { GAP_CAUSES } from '@ringwatch/metrics';
 import { z } from 'zod';
 import { explain } from '../cache/cache-parameters.ts';
 import { hostId, hostKind, hostSource, status } from './rest-schemas.ts';

@@ -2,7 +2,7 @@
  * The schemas of REST requests. They validate requests and generate the OpenAPI document, so
  * the two cannot disagree.
  */
-import { TIME_FORMS } from '@ringwatch/kernel/internal/text';
+import { TIME_FORMS } from '@ringwatch/kernel/text';
 import { LIMITS_CEILING, timeUnitFault } from '@ringwatch/metrics';
 import { z } from 'zod';
 import { cacheParameters } from '../cache/cache-parameters.ts';

@@ -5,7 +5,7 @@
 import { subscribe, type SubscribeOptions } from '@ringwatch/broker-client';
 import type { HostScope } from '@ringwatch/access';
 import { sleep } from '@ringwatch/kernel';
-import { LiveView, type LiveViewOptions } from '@ringwatch/live/internal';
+import { LiveView, type LiveViewOptions } from '@ringwatch/live';
 import { brokerTrouble } from '../broker-fault.ts';
 import { KnownNames } from '../typed/known-names.ts';
 import { Queries, type QueryBrokers } from '../typed/queries.ts';

@@ -9,7 +9,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { HostScope, type Identity } from '@ringwatch/access';
 import { Fault, type Clock } from '@ringwatch/kernel';
-import type { LiveCounts } from '@ringwatch/live/internal';
+import type { LiveCounts } from '@ringwatch/live';
 import type { FleetView } from './fleet-view.ts';
 
 export interface FleetViewsOptions {

@@ -1,9 +1,8 @@
 /** Translates a selector of node exporter's names into selectors of the agent's series. */
-import { ALIASES_OFF_METRIC, EXPORTER_ALIASES, type ExporterAlias } from '@ringwatch/metrics/internal';
+import { ALIASES_OFF_METRIC, EXPORTER_ALIASES, type ExporterAlias } from '@ringwatch/metrics';
 import { METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
 import { derivedOf, markReused, withLabels } from '@ringwatch/promql/internal';
-import { hostOfSeries } from '@ringwatch/samples';
-import { REPORT_JOB } from '@ringwatch/samples/internal';
+import { hostOfSeries, REPORT_JOB } from '@ringwatch/samples';
 import { INSTANCE } from './host-labels.ts';
 import { listedValues, SeriesFilter } from './series-filter.ts';
 

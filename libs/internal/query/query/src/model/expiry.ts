@@ -7,7 +7,7 @@
  * history only as rollups. A retention that an operator applies replaces `r` from then on.
  */
 import type { Missing } from '@ringwatch/replica';
-import { describeDuration } from '@ringwatch/kernel/internal/duration';
+import { describeDuration } from '@ringwatch/kernel';
 import { ceilHour, floorHour, ROLLUP_SECONDS } from './hours.ts';
 
 /** A retention that is no longer in force. All fields are milliseconds. */

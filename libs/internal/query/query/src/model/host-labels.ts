@@ -3,7 +3,7 @@ import { isSystemHost } from '@ringwatch/kernel';
 import { parseSeriesKey, type Labels as HostLabels, type SeriesKey } from '@ringwatch/metrics';
 import { labelsOf, type HostRecord } from '@ringwatch/partition';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
-import { REPORT_JOB, SYSTEM_JOB } from '@ringwatch/samples/internal';
+import { REPORT_JOB, SYSTEM_JOB } from '@ringwatch/samples';
 
 export const INSTANCE = 'instance';
 /** Prometheus gives this prefix to a scraped label that clashes with a target label. */

@@ -1,5 +1,5 @@
 /** Hours and days in Unix seconds. */
-import { firstMsFrom } from '@ringwatch/samples/internal';
+import { firstMsFrom } from '@ringwatch/samples';
 import type { TimeSpan } from '@ringwatch/series-index';
 
 export const HOUR_SECONDS = 3_600;

@@ -4,8 +4,13 @@
  * A metric with labels selects exactly that key. In a report that lacks the key, it selects the *fallbacks*:
  * the keys that have at least those labels. So a fallback depends on the other keys of each report.
  */
-import { metricName, MetricSelection, queriedSeriesKey, type Schema } from '@ringwatch/metrics';
-import { SeriesSelector } from '@ringwatch/metrics/internal';
+import {
+  metricName,
+  MetricSelection,
+  queriedSeriesKey,
+  SeriesSelector,
+  type Schema,
+} from '@ringwatch/metrics';
 import { UP } from './up.ts';
 
 /** The number of keys whose outcome is cached. */

@@ -1,12 +1,11 @@
 /**
  * A selected series that has rollups besides its samples, and their conversion from the summaries of reports.
  */
-import { createRowRollup, levelOf, readRow } from '@ringwatch/metrics/internal';
+import { createRowRollup, levelOf, readRow } from '@ringwatch/metrics';
 import type { Series } from '@ringwatch/promql';
 import { firstAbove } from '@ringwatch/promql/internal';
-import { mergeSeries } from '@ringwatch/samples';
-import { HOUR_MS, hourStartMs, mergeRollups, type Rollup } from '@ringwatch/samples/internal';
-import type { Condensed } from '@ringwatch/top-k/internal';
+import { HOUR_MS, hourStartMs, mergeRollups, mergeSeries, type Rollup } from '@ringwatch/samples';
+import type { Condensed } from '@ringwatch/top-k';
 import type { RolledRange } from './expiry.ts';
 import { isForCounters, type RollupUse } from './rollup-request.ts';
 

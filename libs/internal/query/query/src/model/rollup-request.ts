@@ -1,7 +1,7 @@
 /** The uses that rollups can serve, and their place in the request and the batches of a scan. */
 import { isCounter, STATS } from '@ringwatch/metrics';
 import type { RangeReduction } from '@ringwatch/promql/internal';
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import type { TimeRange } from './expiry.ts';
 
 /** Reports keep different statistics for gauges and for counters. */

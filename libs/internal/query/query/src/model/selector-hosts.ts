@@ -1,7 +1,6 @@
 /** The hosts that can have a series of a selector. Each function returns undefined for "any host". */
 import { compileMatcher, type Labels, type Matcher } from '@ringwatch/promql';
-import { hostOfSeries } from '@ringwatch/samples';
-import { mayBeReportJob, ownerOfSeries, REPORT_JOBS } from '@ringwatch/samples/internal';
+import { hostOfSeries, mayBeReportJob, ownerOfSeries, REPORT_JOBS } from '@ringwatch/samples';
 import { INSTANCE } from './host-labels.ts';
 import { listedValues } from './series-filter.ts';
 

@@ -1,6 +1,6 @@
 /** The read that tells a query which history blocks it may open itself. It never leaves the broker. */
 import type { BlockOrigin, BucketMap, LiveBlock, Tombstone } from '@ringwatch/history-blocks';
-import type { BlockMark } from '@ringwatch/metrics/internal';
+import type { BlockMark } from '@ringwatch/metrics';
 import type { Expiry } from '../model/expiry.ts';
 import type { BatchCompleteness } from './batch-completeness.ts';
 import type { ScannedHost, ScanRequest } from './scan-batch.ts';

@@ -1,5 +1,5 @@
 /** The read `fragment`: a broker evaluates a part of a PromQL expression over some of its partitions. */
-import type { InputPolicy } from '@ringwatch/alerting/internal';
+import type { InputPolicy } from '@ringwatch/alerting';
 import type { EvaluateOptions } from '@ringwatch/promql';
 import type { Fragment } from '@ringwatch/promql/internal';
 import type { HostIds } from '../model/selector-hosts.ts';

@@ -1,5 +1,4 @@
-import type { Missing } from '@ringwatch/replica';
-import type { ReplicaReader } from '@ringwatch/replica/internal';
+import type { Missing, ReplicaReader } from '@ringwatch/replica';
 import type { ReplicaHosting } from './status-batch.ts';
 
 /** The partitions that a broker hosts. */

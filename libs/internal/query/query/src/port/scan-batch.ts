@@ -1,8 +1,7 @@
 /** The request and the batches of a scan, which returns the data of many hosts in its stored form. */
-import type { Labels } from '@ringwatch/metrics';
-import type { BlockMark } from '@ringwatch/metrics/internal';
+import type { BlockMark, Labels } from '@ringwatch/metrics';
 import type { Matcher } from '@ringwatch/promql';
-import type { RowRank } from '@ringwatch/replica/internal';
+import type { RowRank } from '@ringwatch/replica';
 import type { TimeSpan } from '@ringwatch/series-index';
 import type { RollupPart, RollupRequest } from '../model/rollup-request.ts';
 import type { BatchCompleteness } from './batch-completeness.ts';

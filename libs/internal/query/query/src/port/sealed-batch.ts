@@ -1,6 +1,6 @@
 /** The read `sealed`: a broker selects or lists series from its history blocks, and returns one page. */
 import type { SeriesId } from '@ringwatch/history-blocks';
-import type { BlockMark } from '@ringwatch/metrics/internal';
+import type { BlockMark } from '@ringwatch/metrics';
 import type { Matcher } from '@ringwatch/promql';
 import type { TimeSpan } from '@ringwatch/series-index';
 import type { HostIds } from '../model/selector-hosts.ts';

@@ -1,6 +1,5 @@
 /** The request and the batches of the read `partitions`. */
-import type { DeletedHost } from '@ringwatch/partition';
-import type { SeriesDeletionRecord } from '@ringwatch/partition/internal/tombstones';
+import type { DeletedHost, SeriesDeletionRecord } from '@ringwatch/partition';
 import type { MetricMetadata } from '@ringwatch/samples';
 import type { BatchCompleteness } from './batch-completeness.ts';
 

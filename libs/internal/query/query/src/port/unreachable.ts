@@ -1,6 +1,6 @@
 /** The gap of partitions that have no reachable replica. */
 import { Fault } from '@ringwatch/kernel';
-import { causeOfGap } from '@ringwatch/metrics/internal';
+import { causeOfGap } from '@ringwatch/metrics';
 import type { Missing } from '@ringwatch/replica';
 
 export const PARTITION_UNREACHABLE = 'partition_unreachable';

@@ -8,8 +8,7 @@
  * 5. A task that ends or waits for I/O leaves the rest of its slice to the next one. Otherwise a saturated
  *    thread would serve only a few tasks per second.
  */
-import type { Clock } from '@ringwatch/kernel';
-import { runAfterConnections } from '@ringwatch/kernel/internal/connection-bursts';
+import { runAfterConnections, type Clock } from '@ringwatch/kernel';
 
 export interface PacerOptions {
   readonly clock: Clock;

@@ -1,7 +1,7 @@
 /** Orders the condensed runs of a series among its samples. */
 import type { Series } from '@ringwatch/promql';
 import { firstAbove } from '@ringwatch/promql/internal';
-import type { Condensed } from '@ringwatch/top-k/internal';
+import type { Condensed } from '@ringwatch/top-k';
 import { SamplesNeeded } from '../sources/claim-lost.ts';
 
 /** Without `counts`, each sample stands for itself. */

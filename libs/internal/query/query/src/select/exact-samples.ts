@@ -1,5 +1,5 @@
 /** Histograms and deltas cannot use the summaries that sources make for ordinary series. */
-import { LAYOUT_PART, type PartSeries } from '@ringwatch/samples/internal';
+import { LAYOUT_PART, type PartSeries } from '@ringwatch/samples';
 import { neededRollups, type KeyedSeries } from '../model/rolled-series.ts';
 import { AllSamplesNeeded } from '../sources/claim-lost.ts';
 import type { SeriesRequest } from '../sources/source.ts';

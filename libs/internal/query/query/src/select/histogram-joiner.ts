@@ -8,8 +8,7 @@
  */
 import type { Matcher } from '@ringwatch/promql';
 import { firstAbove } from '@ringwatch/promql/internal';
-import { hostOfSeries } from '@ringwatch/samples';
-import { isPartKey, joinParts, parsePartKey, type PartSeries } from '@ringwatch/samples/internal';
+import { hostOfSeries, isPartKey, joinParts, parsePartKey, type PartSeries } from '@ringwatch/samples';
 import { bytesOfSeries, type KeyedSeries } from '../model/rolled-series.ts';
 import { createBatch, type Batch } from '../sources/batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';

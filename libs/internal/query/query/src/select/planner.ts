@@ -1,6 +1,6 @@
 /** Splits a request among the sources: each source receives the slices that the earlier sources have left. */
 import { HostScope } from '@ringwatch/access';
-import { PART_LABEL, refusePartMatchers } from '@ringwatch/samples/internal';
+import { PART_LABEL, refusePartMatchers } from '@ringwatch/samples';
 import { intersectionOf, possibleHostsOf } from '../model/selector-hosts.ts';
 import { isEmptyBatch, SEVERAL_HOSTS, type Batch, type SeriesOrigin } from '../sources/batch.ts';
 import { isListingFull } from '../sources/listings.ts';

@@ -1,5 +1,5 @@
 /** Translates the metrics of a typed query into selectors, and passes the result of `select` to a sink. */
-import { SeriesSelector } from '@ringwatch/metrics/internal';
+import { SeriesSelector } from '@ringwatch/metrics';
 import { METRIC_NAME, type Matcher } from '@ringwatch/promql';
 import { nameMatcher } from '../model/alias-selector.ts';
 import { expiredGaps, type TimeRange } from '../model/expiry.ts';

@@ -3,7 +3,7 @@
  * stored under two keys or hosts. A report wins over an imported series, and both win over an alias.
  */
 import type { Labels, SeriesTable } from '@ringwatch/promql';
-import { mayBeReportJob } from '@ringwatch/samples/internal';
+import { mayBeReportJob } from '@ringwatch/samples';
 import { mayEqualAlias } from '../model/alias-selector.ts';
 import type { KeyedSeries } from '../model/rolled-series.ts';
 import { mayBeSplit } from '../model/selector-hosts.ts';

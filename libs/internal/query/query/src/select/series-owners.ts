@@ -1,6 +1,6 @@
 /** Finds the host of a series in the result of a query, from the series that the query selected. */
 import type { Labels } from '@ringwatch/promql';
-import { mayBeReportJob, ownerOfSeries } from '@ringwatch/samples/internal';
+import { mayBeReportJob, ownerOfSeries } from '@ringwatch/samples';
 import { INSTANCE } from '../model/host-labels.ts';
 
 /** Bounds the label sets that wait to be indexed. */

@@ -1,10 +1,9 @@
 /** Passes batches to a typed query: in seconds, and with summaries decoded as rollups. */
-import { isCounter, STATS } from '@ringwatch/metrics';
-import { createRowRollup, readRow, type Rollup } from '@ringwatch/metrics/internal';
+import { createRowRollup, isCounter, readRow, STATS, type Rollup } from '@ringwatch/metrics';
 import { firstAbove } from '@ringwatch/promql/internal';
-import { isPartKey } from '@ringwatch/samples/internal';
+import { isPartKey } from '@ringwatch/samples';
 import type { Steps } from '@ringwatch/series-index';
-import type { Condensed, Condenser } from '@ringwatch/top-k/internal';
+import type { Condensed, Condenser } from '@ringwatch/top-k';
 import type { TimeRange } from '../model/expiry.ts';
 import type { KeyedSeries } from '../model/rolled-series.ts';
 import { REPORTS_KEY, seriesInSeconds, type Batch, type SummaryColumns } from '../sources/batch.ts';

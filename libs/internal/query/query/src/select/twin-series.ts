@@ -3,7 +3,7 @@
  * distinct label sets, so twins are merged, and the report wins a shared timestamp.
  */
 import { formatLabels, METRIC_NAME } from '@ringwatch/promql';
-import { REPORT_JOBS } from '@ringwatch/samples/internal';
+import { REPORT_JOBS } from '@ringwatch/samples';
 import { INSTANCE } from '../model/host-labels.ts';
 import { bytesOfSeries, joinSeries, type KeyedSeries } from '../model/rolled-series.ts';
 import { UP } from '../model/up.ts';

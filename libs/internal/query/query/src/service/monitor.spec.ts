@@ -1,5 +1,5 @@
 import { HostStatus, type GetMetricsRequest } from '@ringwatch/contracts';
-import { answeredReports, toPlain } from '@ringwatch/metrics';
+import { reportsOfResponse, toPlain } from '@ringwatch/metrics';
 import { describe, expect, test, vi } from 'vitest';
 import { HOUR, minutely, TypedBench } from '../consumers/typed/typed-bench.suite.ts';
 import type { PartitionReader } from '../port/partition-reader.ts';
@@ -89,7 +89,7 @@ test('the query thread returns the same replies as the calling thread', async ()
   const { monitor } = threaded(bench, bench.local);
   expect(await repliesOf(monitor)).toEqual(await repliesOf(bench.monitor));
   expect(
-    answeredReports(await monitor.getMetrics(stepped)).map((step) => toPlain(step).metrics['load']),
+    reportsOfResponse(await monitor.getMetrics(stepped)).map((step) => toPlain(step).metrics['load']),
   ).toEqual([30, 79.5]);
 });
 

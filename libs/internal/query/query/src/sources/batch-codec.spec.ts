@@ -1,6 +1,6 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { encodeChunk } from '@ringwatch/metrics';
-import { rollupOfSample } from '@ringwatch/samples/internal';
+import { rollupOfSample } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
 import type { KeyedSeries } from '../model/rolled-series.ts';
 import { reportOf } from '../query-bench.suite.ts';

@@ -2,9 +2,9 @@
  * Encodes batches for another broker, as one message of the wire format. Samples and rollups have the
  * lossless column encoding of chunks. Consecutive series with equal timestamps share them.
  */
-import { ByteReader, ByteWriter, readColumn, writeColumn } from '@ringwatch/metrics/internal';
+import { ByteReader, ByteWriter, readColumn, writeColumn } from '@ringwatch/metrics';
 import type { Labels } from '@ringwatch/promql';
-import { rollupOfSample, type Rollup } from '@ringwatch/samples/internal';
+import { rollupOfSample, type Rollup } from '@ringwatch/samples';
 import type { RolledRange } from '../model/expiry.ts';
 import { labelsOfKey } from '../model/key-labels.ts';
 import type { KeyedSeries } from '../model/rolled-series.ts';

@@ -1,6 +1,6 @@
 /** Collects the explanation of a query: where its time went, and which storage tiers and caches answered. */
 import type { Clock } from '@ringwatch/kernel';
-import { RowRank } from '@ringwatch/replica/internal';
+import { RowRank } from '@ringwatch/replica';
 import { hoursInPart } from '../model/rollup-request.ts';
 import type { ReadKind, Reads } from '../port/partition-reader.ts';
 import type { ScanBatch } from '../port/scan-batch.ts';

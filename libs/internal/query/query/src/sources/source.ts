@@ -7,7 +7,7 @@
  */
 import type { Labels, Matcher, SelectRequest } from '@ringwatch/promql';
 import type { TimeSpan } from '@ringwatch/series-index';
-import type { Condenser } from '@ringwatch/top-k/internal';
+import type { Condenser } from '@ringwatch/top-k';
 import type { TimeRange } from '../model/expiry.ts';
 import type { KeyRequest } from '../model/key-selection.ts';
 import type { RollupRequest } from '../model/rollup-request.ts';

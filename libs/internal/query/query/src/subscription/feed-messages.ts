@@ -3,13 +3,13 @@ import type { Applied, Cursor, SubscribeEvent } from '@ringwatch/contracts';
 import {
   encodeBlock,
   keyBytesOf,
+  KeyPool,
   PAGE_BYTES_MAX,
   toWire,
   wirePages,
   type Report,
   type Schema,
 } from '@ringwatch/metrics';
-import { KeyPool } from '@ringwatch/metrics/internal';
 import { blockOf, reportsOf, type RetainedEntry } from '@ringwatch/replica';
 import type { PartitionEvent } from './feed/partition-feed.ts';
 import { samplePages } from './sample-pages.ts';

@@ -1,5 +1,5 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
-import type { PartitionReplica } from '@ringwatch/replica/internal';
+import type { PartitionReplica } from '@ringwatch/replica';
 import type { SubscriptionSource } from './subscription-stream.ts';
 
 /** A broker that serves all partitions. */

@@ -1,6 +1,6 @@
 import { sleep } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { PartitionBench } from '@ringwatch/replica/internal/fake';
+import { PartitionBench } from '@ringwatch/replica/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { soleSource } from './feed-source.suite.ts';

@@ -5,8 +5,7 @@
  * 1. A replica that applies entries is never lagging, so overload does not count as a fault.
  * 2. The feeds' heartbeats start the reads. The feeds of a partition share them; no feed means no read.
  */
-import type { Clock } from '@ringwatch/kernel';
-import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
+import { StallDetector, type Clock } from '@ringwatch/kernel';
 
 /** Feeds poll every second. These delays end just before the first and the second poll. */
 const READ_AFTER_ENTRY_MS = 900;

@@ -3,8 +3,7 @@
  * is retired: new relays get a new connection, and the running relays end by their own timeout.
  */
 import type { RelayRequest, SubscribeEvent } from '@ringwatch/contracts';
-import type { Clock } from '@ringwatch/kernel';
-import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
+import { StallDetector, type Clock } from '@ringwatch/kernel';
 
 /** Shorter than the timeout of a relay, so that its retry already gets a new connection. */
 const SILENCE_MAX_MS = 2_500;

@@ -1,6 +1,6 @@
 /** Splits the samples of an entry into pages. A gateway forwards a page without splitting it again. */
 import type { AppliedSeries } from '@ringwatch/contracts';
-import { SAMPLE_PAGE_CHARS, seriesChars } from '@ringwatch/live/internal';
+import { SAMPLE_PAGE_CHARS, seriesChars } from '@ringwatch/live';
 
 /** A longer series is sliced, so that it fits a page. */
 const SLICE_SAMPLES = 512;

@@ -13,7 +13,7 @@ import {
 } from '@ringwatch/metrics';
 import { reportsEntry } from '@ringwatch/partition';
 import { EntryCache } from '@ringwatch/replica';
-import { PartitionBench } from '@ringwatch/replica/internal/fake';
+import { PartitionBench } from '@ringwatch/replica/fake';
 import { afterEach, expect, test } from 'vitest';
 import { soleSource } from './feed-source.suite.ts';
 import { serveSubscription } from './subscription-stream.ts';

@@ -4,11 +4,10 @@
  */
 import { once, type EventEmitter } from 'node:events';
 import type { SubscribeEvent, SubscribeRequest } from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
-import { SharedSlots } from '@ringwatch/kernel/internal/shares';
+import { Fault, SharedSlots } from '@ringwatch/kernel';
 import { IDLE_MS, type FeedCursor } from '@ringwatch/replica';
 import { IDLE, idleAt, messagesOf, SentSchemas, STREAMS_SAMPLES, unreachableAt } from './feed-messages.ts';
-import { readMergedFeed } from './legacy/merged-feed.ts';
+import { readMergedFeed } from './merged-feed.ts';
 import {
   cursorAfter,
   FROM_RESET,

@@ -1,5 +1,5 @@
 /** The kinds of query that run in the query thread. A new kind adds a line to each of the two tables. */
-import type { RuleQuery, RuleQueryResult } from '@ringwatch/alerting/internal';
+import type { RuleQuery, RuleQueryResult } from '@ringwatch/alerting';
 import type {
   AggregateHostsReply,
   AggregateHostsRequest,

@@ -3,8 +3,7 @@
  * slow-query log, it also reveals a fast query that runs very often.
  */
 import type { QueryLoad } from '@ringwatch/contracts/internal/load';
-import type { Clock } from '@ringwatch/kernel';
-import { RecentCounts } from '@ringwatch/kernel/internal/recent-counts';
+import { RecentCounts, type Clock } from '@ringwatch/kernel';
 import { describeQuery, type FinishedQuery } from './slow-query-log.ts';
 
 export const METERED_QUERIES_MAX = 2_000;

@@ -1,7 +1,6 @@
 /** Logs each costly query with its client, text, range and cost. */
 import type { Range } from '@ringwatch/contracts';
-import type { Clock, Fault, Logger } from '@ringwatch/kernel';
-import { SharedSlots, UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
+import { SharedSlots, UNKNOWN_CLIENT, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { QUERY_LIMIT, QUERY_TIMEOUT } from '../runtime/query-limits.ts';
 import type { QueryCost } from '../sources/source-context.ts';
 

@@ -1,4 +1,4 @@
-import { changeSchedules, toSavedSchedule, type BackupSchedule } from '@ringwatch/cluster/internal';
+import { changeSchedules, toSavedSchedule, type BackupSchedule } from '@ringwatch/cluster';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { BackupAges } from './backup-ages.ts';

@@ -1,8 +1,7 @@
 /** The age of each scheduled backup, for the cluster status and the metrics. */
-import type { BackupSchedule } from '@ringwatch/cluster/internal';
+import type { BackupSchedule } from '@ringwatch/cluster';
 import type { Cluster } from '@ringwatch/contracts';
-import type { Clock } from '@ringwatch/kernel';
-import { isFromFuture } from '@ringwatch/kernel/internal/future';
+import { isFromFuture, type Clock } from '@ringwatch/kernel';
 
 /** As in the built-in rule `RingwatchBackupOverdue`. */
 const OVERDUE_INTERVALS = 1.5;

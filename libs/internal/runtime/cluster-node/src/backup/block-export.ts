@@ -4,7 +4,7 @@
  */
 import { addTombstones, settledUntilMs, type ByteRange, type LiveBlock } from '@ringwatch/history-blocks';
 import { Fault, isSystemHost, TimeSlices, type Clock } from '@ringwatch/kernel';
-import { isReadable, type PartitionReplica } from '@ringwatch/replica/internal';
+import { isReadable, type PartitionReplica } from '@ringwatch/replica';
 import type { SealedHistory } from '@ringwatch/sealing';
 import type { ReadIndex } from '../hosting/read-index.ts';
 import type { ReplicaSet } from '../hosting/replica-set.ts';

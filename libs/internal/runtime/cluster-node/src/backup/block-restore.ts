@@ -7,9 +7,8 @@ import {
   readWholeBlock,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
-import { Fault, isSystemHost } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { isReadable } from '@ringwatch/replica/internal';
+import { Fault, hasFeature, isSystemHost } from '@ringwatch/kernel';
+import { isReadable } from '@ringwatch/replica';
 import type { SealedHistory, SealedStore, SharedHistory } from '@ringwatch/sealing';
 import { adoptBlocks } from '../hosting/adopt-blocks.ts';
 import type { ReadIndex } from '../hosting/read-index.ts';

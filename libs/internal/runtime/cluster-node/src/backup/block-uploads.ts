@@ -3,7 +3,7 @@ import { mkdir, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BlockReader, FolderBucket } from '@ringwatch/history-blocks';
 import { Fault, type Clock } from '@ringwatch/kernel';
-import { spareBytesIn } from '@ringwatch/metrics-store/internal';
+import { spareBytesIn } from '@ringwatch/metrics-store';
 
 /** One more upload replaces the oldest. */
 const UPLOADS_MAX = 8;

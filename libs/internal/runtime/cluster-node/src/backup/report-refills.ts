@@ -1,7 +1,6 @@
 /** Serves the requests with which a restore returns deleted values to existing reports. */
 import type { DropRules } from '@ringwatch/ingest';
-import { Fault } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { Fault, hasFeature } from '@ringwatch/kernel';
 import {
   Block,
   checkRecords,
@@ -13,7 +12,7 @@ import {
   type Report,
   type Schema,
 } from '@ringwatch/metrics';
-import { refillReports } from '@ringwatch/replica/internal';
+import { refillReports } from '@ringwatch/replica';
 import type { ReadIndex } from '../hosting/read-index.ts';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';

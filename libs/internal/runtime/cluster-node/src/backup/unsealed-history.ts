@@ -4,12 +4,10 @@
  */
 import type { BlockOrigin, RangeSeconds } from '@ringwatch/history-blocks';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { MetricSelection, openChunk } from '@ringwatch/metrics';
-import { isRetentionGap } from '@ringwatch/metrics/internal';
+import { isRetentionGap, MetricSelection, openChunk } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import type { Missing } from '@ringwatch/replica';
-import type { RowReader, HistoryTarget } from '@ringwatch/replica/internal';
-import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import type { HistoryTarget, Missing, RowReader } from '@ringwatch/replica';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 
 const HOUR_SECONDS = 3_600;
 const DAY_SECONDS = 86_400;

@@ -2,8 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Logger } from '@ringwatch/kernel';
-import { isPlausibleDate, type SavedClock } from '@ringwatch/kernel/internal/guarded-clock';
+import { isPlausibleDate, type Logger, type SavedClock } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { z } from 'zod';
 

@@ -8,8 +8,7 @@
  *
  * Tested by clock-guard.spec.ts.
  */
-import { Fault, sleep, type Clock, type Logger } from '@ringwatch/kernel';
-import { GuardedClock, isPlausibleDate } from '@ringwatch/kernel/internal/guarded-clock';
+import { Fault, GuardedClock, isPlausibleDate, sleep, type Clock, type Logger } from '@ringwatch/kernel';
 import type { PeerTime, TimeExchange } from '../membership/greeting-protocol.ts';
 import { hasClockFile, readClockFile, writeClockFile } from './clock-file.ts';
 

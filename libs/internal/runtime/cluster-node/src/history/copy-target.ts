@@ -1,4 +1,4 @@
-import type { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
+import type { EmbeddedPartitions } from '@ringwatch/metrics-store';
 import type { SealedStore } from '@ringwatch/sealing';
 import type { CopyPace } from './copy-pace.ts';
 import type { HistoryCall } from './history-rpc.ts';

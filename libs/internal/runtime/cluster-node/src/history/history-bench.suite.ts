@@ -8,10 +8,13 @@ import { Fault, Semaphore, type Clock } from '@ringwatch/kernel';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { summaryOf, type Report, type Summary } from '@ringwatch/metrics';
-import { EmbeddedStore, type EmbeddedStoreOptions } from '@ringwatch/metrics-store';
-import { EmbeddedPartitions, targetOf } from '@ringwatch/metrics-store/internal';
-import { PartitionState, type HostRecord } from '@ringwatch/partition';
-import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
+import {
+  EmbeddedPartitions,
+  EmbeddedStore,
+  targetOf,
+  type EmbeddedStoreOptions,
+} from '@ringwatch/metrics-store';
+import { PartitionState, type DeleteSeries, type HostRecord } from '@ringwatch/partition';
 import type { TargetWrite } from '@ringwatch/replica';
 import { buildTarget, SealedStore } from '@ringwatch/sealing';
 import { HistoryMover, type HistoryMoverOptions } from './history-mover.ts';

@@ -2,10 +2,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import type { Report } from '@ringwatch/metrics';
-import { toPlain } from '@ringwatch/metrics';
+import { toPlain, type Report } from '@ringwatch/metrics';
 import { loadReport } from '@ringwatch/replica/fake';
-import type { LocalMarks } from '@ringwatch/replica/internal';
+import type { LocalMarks } from '@ringwatch/replica';
 import { expect, test } from 'vitest';
 import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import {

@@ -7,10 +7,8 @@
  */
 import type { ControlState } from '@ringwatch/cluster';
 import type { HistoryPage, HistoryRequest } from '@ringwatch/contracts';
-import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import type { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
+import { Fault, hasFeature, wallMsOf, type Clock, type Logger } from '@ringwatch/kernel';
+import type { EmbeddedPartitions } from '@ringwatch/metrics-store';
 import type { SealedStore } from '@ringwatch/sealing';
 import type { PartitionHistory } from '../hosting/partition-history.ts';
 import { corruptBlocksOf, repairBlocks } from './block-repair.ts';

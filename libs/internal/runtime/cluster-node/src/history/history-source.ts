@@ -2,7 +2,7 @@
 import type { HistoryKey, HistoryPage, HistoryPiece, HistoryRequest } from '@ringwatch/contracts';
 import type { LiveBlock } from '@ringwatch/history-blocks';
 import { Fault, type Clock } from '@ringwatch/kernel';
-import { digestOf, pieceBytes, type EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
+import { digestOf, pieceBytes, type EmbeddedPartitions } from '@ringwatch/metrics-store';
 import type { SealedStore } from '@ringwatch/sealing';
 import { storedIncarnation, type MovedReplica } from './moved-replica.ts';
 

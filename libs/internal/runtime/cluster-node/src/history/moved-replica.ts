@@ -1,6 +1,6 @@
 /** The part of a replica that a history copy uses, on the source and on the target. */
 import type { PartitionState } from '@ringwatch/partition';
-import type { Backfill, FlushStatus, ReplicaReader } from '@ringwatch/replica/internal';
+import type { Backfill, FlushStatus, ReplicaReader } from '@ringwatch/replica';
 
 export interface MovedReplica {
   readonly state: Pick<PartitionState, 'hosts' | 'forgotten' | 'firstIndex' | 'seriesDeletions'>;

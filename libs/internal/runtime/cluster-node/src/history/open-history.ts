@@ -2,10 +2,8 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { ControlState } from '@ringwatch/cluster';
 import { xxh32 } from '@ringwatch/hash-ring';
-import type { Clock, Logger } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
-import { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
+import { hasFeature, type Clock, type Logger } from '@ringwatch/kernel';
+import { EmbeddedPartitions, EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import type { SealedStore } from '@ringwatch/sealing';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { Membership } from '../membership/membership.ts';

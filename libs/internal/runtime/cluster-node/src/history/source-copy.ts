@@ -14,7 +14,7 @@ import type { HistoryKey, HistoryPage, HistoryPiece, HistoryRequest } from '@rin
 import type { LiveBlock } from '@ringwatch/history-blocks';
 import { Fault, TimeSlices } from '@ringwatch/kernel';
 import { schemaOf } from '@ringwatch/metrics';
-import { digestOf, type Piece, type PieceBatch } from '@ringwatch/metrics-store/internal';
+import { digestOf, type Piece, type PieceBatch } from '@ringwatch/metrics-store';
 import { copyBlocks } from './block-copy.ts';
 import { pace } from './copy-pace.ts';
 import type { CopyTarget } from './copy-target.ts';

@@ -14,8 +14,8 @@ import {
 } from '@ringwatch/history-blocks';
 import { Fault, isSystemHost, TimeSlices } from '@ringwatch/kernel';
 import { Block, encodeBlock, type Labels, type Report } from '@ringwatch/metrics';
-import { isReadable, type PartitionReplica } from '@ringwatch/replica/internal';
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { isReadable, type PartitionReplica } from '@ringwatch/replica';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import type { SealedHistory } from '@ringwatch/sealing';
 import { readAnchors } from './block-anchors.ts';
 

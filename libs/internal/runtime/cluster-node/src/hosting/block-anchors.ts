@@ -11,7 +11,7 @@ import {
   type LiveBlock,
   type Segment,
 } from '@ringwatch/history-blocks';
-import { isMachineKey } from '@ringwatch/partition/internal';
+import { isMachineKey } from '@ringwatch/partition';
 import { hasHostName, SampleBatch, type HostSamples } from '@ringwatch/samples';
 
 const PAGES_PER_STEP = 8;

@@ -1,5 +1,5 @@
 import type { BlockInfo } from '@ringwatch/history-blocks';
-import { DAY_MS } from '@ringwatch/samples/internal';
+import { DAY_MS } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
 import { estimateDiskNeed } from './disk-need.ts';
 

@@ -1,9 +1,8 @@
 /** Estimates the part of its disk that an embedded store needs at the full age of history and rollups. */
 import { statfs } from 'node:fs/promises';
 import { totalBytes, type BlockInfo } from '@ringwatch/history-blocks';
-import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
-import { estimateRetention } from '@ringwatch/metrics-store/internal';
-import { DAY_MS } from '@ringwatch/samples/internal';
+import { EmbeddedStore, estimateRetention, type MetricsStore } from '@ringwatch/metrics-store';
+import { DAY_MS } from '@ringwatch/samples';
 import type { SealedStore } from '@ringwatch/sealing';
 import type { SettingsHolder } from '../settings/settings-holder.ts';
 

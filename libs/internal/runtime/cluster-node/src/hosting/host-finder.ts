@@ -5,10 +5,9 @@
 import type { BlockOrigin } from '@ringwatch/history-blocks';
 import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { Block, encodeBlock, type Report } from '@ringwatch/metrics';
-import type { MetricsStore } from '@ringwatch/metrics-store';
-import { rollupStoreOf } from '@ringwatch/metrics-store/internal';
+import { rollupStoreOf, type MetricsStore } from '@ringwatch/metrics-store';
 import type { PartitionState } from '@ringwatch/partition';
-import type { PartitionReplica } from '@ringwatch/replica/internal';
+import type { PartitionReplica } from '@ringwatch/replica';
 import type { SealedStore } from '@ringwatch/sealing';
 import type { WriteRouter } from '../routing/write-router.ts';
 import type { ReplicaSet } from './replica-set.ts';

@@ -3,7 +3,7 @@ import { FakeClock, settle } from '@ringwatch/kernel/fake';
 import { PartitionState, writeSnapshot } from '@ringwatch/partition';
 import { confStateOf } from '@ringwatch/raft';
 import type { RaftThread, ThreadGroup, ThreadGroupOptions } from '@ringwatch/raft-node';
-import type { PartitionReplica } from '@ringwatch/replica/internal';
+import type { PartitionReplica } from '@ringwatch/replica';
 import { expect, test } from 'vitest';
 import { HostedPartition } from './hosted-partition.ts';
 

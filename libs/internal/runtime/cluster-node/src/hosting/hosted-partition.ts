@@ -9,8 +9,7 @@ import { Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import type { PartitionSettings, PartitionState } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread, ThreadGroup, ThreadGroupOptions } from '@ringwatch/raft-node';
-import type { Missing } from '@ringwatch/replica';
-import { ReplicaMachine, type PartitionReplica } from '@ringwatch/replica/internal';
+import { ReplicaMachine, type Missing, type PartitionReplica } from '@ringwatch/replica';
 import { GroupReplicaLog } from './group-replica-log.ts';
 
 export interface HostedPartitionOptions {

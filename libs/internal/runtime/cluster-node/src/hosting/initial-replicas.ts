@@ -1,7 +1,11 @@
 /** Decides which replicas a starting broker opens, and with which initial Raft membership. */
-import { initialGroupMembers, type ControlState, type InitialCluster } from '@ringwatch/cluster';
-import { FULL_COPY_MEMBERS_MAX } from '@ringwatch/cluster/internal';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import {
+  FULL_COPY_MEMBERS_MAX,
+  initialGroupMembers,
+  type ControlState,
+  type InitialCluster,
+} from '@ringwatch/cluster';
+import { hasFeature } from '@ringwatch/kernel';
 import { confStateOf, type ConfState, type NodeId } from '@ringwatch/raft';
 import { numberOf } from '../node-id.ts';
 import { holds } from './replica-reconciler.ts';

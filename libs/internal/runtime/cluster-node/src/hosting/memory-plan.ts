@@ -1,7 +1,7 @@
 /**
  * Divides a broker's memory among its active series and its caches. docs/operations/sizing.md explains it.
  */
-import { RESERVE_FRACTION } from '@ringwatch/kernel/internal/shares';
+import { RESERVE_FRACTION } from '@ringwatch/kernel';
 
 const MIB = 1024 * 1024;
 /** The code, the threads, the requests in flight and the small caches of a busy broker. */

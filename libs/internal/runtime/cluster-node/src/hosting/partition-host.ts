@@ -2,22 +2,21 @@
  * Opens and stops the replicas of this broker, each with a Raft group in the Raft thread.
  * replica-reconciler.ts decides when a replica is opened or dropped. Other code finds them in `ReplicaSet`.
  */
-import type { Clock, Fault, Logger } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import { alignedDelayMs, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
 import type { PartitionSettings } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread } from '@ringwatch/raft-node';
-import { EntryCache } from '@ringwatch/replica';
 import {
+  EntryCache,
+  PartitionReplica,
   SeriesBudget,
   StoreOutages,
   type NextStore,
-  type SeriesUsage,
-  PartitionReplica,
   type ReplicaOptions,
+  type SeriesUsage,
   type Target,
-} from '@ringwatch/replica/internal';
+} from '@ringwatch/replica';
 import { HostedPartition } from './hosted-partition.ts';
 import { bootstrapMembers, groupIdOf, initialPartitions } from './initial-replicas.ts';
 import { snapshotEveryBytes } from './log-share.ts';

@@ -11,8 +11,7 @@
  *
  * Tested by replica-reconciler.spec.ts and by the simulation in libs/internal/testing/src/cluster-simulation.
  */
-import type { ControlPort, ControlState } from '@ringwatch/cluster';
-import type { CopyState, CopyTable } from '@ringwatch/cluster/internal';
+import type { ControlPort, ControlState, CopyState, CopyTable } from '@ringwatch/cluster';
 import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { PartitionHistory } from './partition-history.ts';
 

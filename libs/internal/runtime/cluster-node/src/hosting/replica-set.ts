@@ -8,7 +8,7 @@
 import type { ControlState, InitialCluster } from '@ringwatch/cluster';
 import { Fault } from '@ringwatch/kernel';
 import { xxh32, xxh32Bytes } from '@ringwatch/hash-ring';
-import type { PartitionReplica } from '@ringwatch/replica/internal';
+import type { PartitionReplica } from '@ringwatch/replica';
 import type { HostedPartition } from './hosted-partition.ts';
 import { isServing } from './replica-reconciler.ts';
 

@@ -1,6 +1,5 @@
 /** A loop that runs often after an event or a failure, and otherwise only to notice the passing of time. */
-import type { Clock } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import { alignedDelayMs, type Clock } from '@ringwatch/kernel';
 
 const ACTIVE_MS = 30_000;
 const REST_MS = 2_000;

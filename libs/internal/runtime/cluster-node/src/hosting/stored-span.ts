@@ -4,8 +4,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
-import { hasHostName, HostSamples, readPage, type StoredPage } from '@ringwatch/samples';
-import { HostAnchors } from '@ringwatch/samples/internal';
+import { hasHostName, HostAnchors, HostSamples, readPage, type StoredPage } from '@ringwatch/samples';
 
 export type PagedStore = Pick<EmbeddedStore, 'pages' | 'pageHostIds'>;
 type PageSource = Pick<PagedStore, 'pages'>;

@@ -7,8 +7,7 @@
  */
 import type { ClusterMember, ControlState } from '@ringwatch/cluster';
 import type { BrokerLoad, ClusterLoad } from '@ringwatch/contracts';
-import type { Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature, type Clock } from '@ringwatch/kernel';
 import { listMoves } from './partition-moves.ts';
 
 export interface ClusterLoadsOptions {

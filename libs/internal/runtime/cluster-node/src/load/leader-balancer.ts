@@ -6,13 +6,14 @@
  * 2. A proposal names the next epoch, so it has no effect if the map has changed meanwhile.
  * 3. Each proposal is followed by a cool-down, which bounds the transfers under a load that keeps shifting.
  */
-import type { ControlPort, ControlState } from '@ringwatch/cluster';
 import {
   BALANCE_THRESHOLDS,
   planLeaders,
   type BalanceThresholds,
+  type ControlPort,
+  type ControlState,
   type LoadSample,
-} from '@ringwatch/cluster/internal';
+} from '@ringwatch/cluster';
 import type { BrokerLoad } from '@ringwatch/contracts';
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 

@@ -13,8 +13,7 @@ import type {
   QueryLoad,
 } from '@ringwatch/contracts/internal/load';
 import type { WriteCounts } from '@ringwatch/ingest';
-import type { Clock } from '@ringwatch/kernel';
-import { WINDOW_MS_MAX } from '@ringwatch/kernel/internal/recent-counts';
+import { WINDOW_MS_MAX, type Clock } from '@ringwatch/kernel';
 import type { PartitionState } from '@ringwatch/partition';
 import { countRows, selectCandidates, selectHeaviestRows } from './load-rows.ts';
 

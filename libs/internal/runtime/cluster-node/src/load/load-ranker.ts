@@ -8,7 +8,7 @@
  *
  * Tested by load-ranker.spec.ts.
  */
-import { isReplaced } from '@ringwatch/cluster/internal';
+import { isReplaced } from '@ringwatch/cluster';
 import type { ClusterMember } from '@ringwatch/contracts';
 import type {
   CountLoadRequest,
@@ -17,8 +17,7 @@ import type {
   LoadRanking,
   LoadView,
 } from '@ringwatch/contracts/internal/load';
-import type { Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature, type Clock } from '@ringwatch/kernel';
 import { CANDIDATES_MAX } from './load-counter.ts';
 import { mergeRows, NO_ROWS, selectHeaviest, selectHeaviestRows } from './load-rows.ts';
 

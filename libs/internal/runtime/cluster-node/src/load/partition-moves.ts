@@ -1,8 +1,7 @@
 /** Combines the control state with the brokers' reports into the list of moves, and sizes a plan. */
-import type { ClusterPlan, ControlState } from '@ringwatch/cluster';
-import { FULL_COPY_MEMBERS_MAX } from '@ringwatch/cluster/internal';
+import { FULL_COPY_MEMBERS_MAX, type ClusterPlan, type ControlState } from '@ringwatch/cluster';
 import type { BrokerLoad, PartitionMove } from '@ringwatch/contracts';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature } from '@ringwatch/kernel';
 import { MOVES_MAX } from '../hosting/replica-reconciler.ts';
 
 type MoveState = Pick<ControlState, 'map' | 'placements' | 'copiesOf' | 'arePaused' | 'copyBytesPerSecond'>;

@@ -1,8 +1,6 @@
-import { ControlState, encodeControl } from '@ringwatch/cluster';
-import type { AnyControlEntry } from '@ringwatch/cluster/internal';
+import { ControlState, encodeControl, type AnyControlEntry } from '@ringwatch/cluster';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { loadReport } from '@ringwatch/replica/fake';
-import { FakeTarget, PartitionBench } from '@ringwatch/replica/internal/fake';
+import { FakeTarget, loadReport, PartitionBench } from '@ringwatch/replica/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import type { HostedPartition } from '../hosting/hosted-partition.ts';
 import { ClusterLosses } from './cluster-losses.ts';

@@ -2,7 +2,7 @@
  * The permanent losses of the cluster. Each broker detects the losses of its own replicas and reports them in
  * its heartbeats. Only their acceptance is replicated, so a loss ends by itself when its data returns.
  */
-import { isAccepted, mergeLosses } from '@ringwatch/cluster/internal';
+import { isAccepted, mergeLosses } from '@ringwatch/cluster';
 import type { PartitionHistory } from '../hosting/partition-history.ts';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';

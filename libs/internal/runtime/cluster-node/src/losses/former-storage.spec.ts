@@ -1,6 +1,5 @@
 import type { PartitionSettings, StorageRoute } from '@ringwatch/partition';
-import { loadReport } from '@ringwatch/replica/fake';
-import { FakeTarget, PartitionBench } from '@ringwatch/replica/internal/fake';
+import { FakeTarget, loadReport, PartitionBench } from '@ringwatch/replica/fake';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { FormerStorage } from './former-storage.ts';
 import { findLostHistory } from './lost-history.ts';

@@ -5,10 +5,9 @@
  * 2. The destination first inherits the gaps of the former tier, and drops the summaries that lack its data.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { Fault } from '@ringwatch/kernel';
-import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { Fault, FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel';
 import { clusterOf, type RoutePeriod } from '@ringwatch/partition';
-import { recordMovedHistory, sharesKeys, type PartitionReplica } from '@ringwatch/replica/internal';
+import { recordMovedHistory, sharesKeys, type PartitionReplica } from '@ringwatch/replica';
 import { hasHistory } from './stranded-history.ts';
 
 export interface FormerStorageOptions {

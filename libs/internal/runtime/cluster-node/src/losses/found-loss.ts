@@ -1,4 +1,4 @@
-import type { Loss } from '@ringwatch/cluster/internal';
+import type { Loss } from '@ringwatch/cluster';
 
 /** A loss that a broker currently detects. */
 export interface FoundLoss extends Loss {

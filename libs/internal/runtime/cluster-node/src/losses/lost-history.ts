@@ -1,7 +1,7 @@
 /** Finds the gaps that the flush marks of a replica record. */
 import { clusterOf } from '@ringwatch/partition';
-import type { PartitionReplica } from '@ringwatch/replica/internal';
-import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import type { PartitionReplica } from '@ringwatch/replica';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import type { FoundLoss } from './found-loss.ts';
 
 const EMBEDDED_STORAGE = 'embedded';

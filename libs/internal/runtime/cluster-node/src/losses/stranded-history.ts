@@ -3,8 +3,8 @@
  * retention, so its rollups are lost unless `ringwatch store move` moves them.
  */
 import { clusterOf, packedTierOf, type HostRecord } from '@ringwatch/partition';
-import { sharesKeys, type PartitionReplica, type HistoryTarget } from '@ringwatch/replica/internal';
-import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { sharesKeys, type PartitionReplica, type HistoryTarget } from '@ringwatch/replica';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import type { FoundLoss } from './found-loss.ts';
 
 export class StrandedHistory {

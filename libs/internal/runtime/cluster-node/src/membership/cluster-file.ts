@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { InitialCluster } from '@ringwatch/cluster';
 import { Fault } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
-import type { FormerCluster } from '@ringwatch/metrics-store/internal';
+import type { FormerCluster } from '@ringwatch/metrics-store';
 
 export interface ClusterFile {
   readonly version: 1;

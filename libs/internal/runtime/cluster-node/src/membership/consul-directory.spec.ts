@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Founding } from '@ringwatch/cluster';
+import type { InitialCluster } from '@ringwatch/cluster';
 import { BOOTSTRAP_KEY } from '@ringwatch/config-store';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { Consul, EmbeddedConsul, serveConsul } from '@ringwatch/consul-client';
@@ -41,7 +41,7 @@ function open(logger = new MemoryLogger(), storage: { peersPath?: string } = {})
   return directory;
 }
 
-const foundingOf = (clusterId: string): Founding => ({
+const foundingOf = (clusterId: string): InitialCluster => ({
   clusterId,
   partitions: 1,
   members: [profileOf('a')],

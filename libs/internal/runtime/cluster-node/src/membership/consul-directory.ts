@@ -22,8 +22,7 @@ import {
   type WatchStatesOptions,
 } from '@ringwatch/consul-client';
 import { reportDenial, SavedAddresses } from '@ringwatch/consul-client/internal';
-import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
-import { stripBrackets } from '@ringwatch/kernel/internal/address';
+import { Fault, sleep, stripBrackets, toFault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 
 const RETRY_MS = 1_000;

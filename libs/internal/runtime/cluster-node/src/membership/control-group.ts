@@ -5,16 +5,16 @@
  * 2. Ingest never waits for the control group.
  */
 import {
-  controlVotersOf,
   ControlMachine,
+  controlVotersOf,
   encodeControl,
   initialGroupMembers,
   versionFor,
+  type AnyControlEntry,
   type ClusterMember,
   type ControlPort,
   type ControlState,
 } from '@ringwatch/cluster';
-import type { AnyControlEntry } from '@ringwatch/cluster/internal';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread, ThreadGroup } from '@ringwatch/raft-node';

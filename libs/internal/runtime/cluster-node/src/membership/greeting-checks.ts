@@ -2,11 +2,16 @@
  * Validates membership messages, which may come from another release or be forged. Unknown fields are kept,
  * because a control log entry of a later release may have them.
  */
-import type { Greeting, MemberProfile } from '@ringwatch/cluster';
-import { HA_HASHES_MAX, LOSS_CAUSES, STORE_PHASES, type AnyControlEntry } from '@ringwatch/cluster/internal';
-import { Fault } from '@ringwatch/kernel';
-import { parseHostPort } from '@ringwatch/kernel/internal/address';
-import { REPORTED_SENDERS_MAX } from '@ringwatch/replica/internal';
+import {
+  HA_HASHES_MAX,
+  LOSS_CAUSES,
+  STORE_PHASES,
+  type AnyControlEntry,
+  type Greeting,
+  type MemberProfile,
+} from '@ringwatch/cluster';
+import { Fault, parseHostPort } from '@ringwatch/kernel';
+import { REPORTED_SENDERS_MAX } from '@ringwatch/replica';
 import { z } from 'zod';
 import type { GreetingRequest, Proposal } from './greeting-protocol.ts';
 

@@ -1,8 +1,7 @@
 /** The messages of the membership protocol, and the ports through which a broker exchanges them. */
-import type { Greeting, MemberProfile } from '@ringwatch/cluster';
-import type { AnyControlEntry, Delay } from '@ringwatch/cluster/internal';
+import type { AnyControlEntry, Delay, Greeting, MemberProfile } from '@ringwatch/cluster';
 import type { NodeId } from '@ringwatch/raft';
-import type { SeriesUsage } from '@ringwatch/replica/internal';
+import type { SeriesUsage } from '@ringwatch/replica';
 import type { FoundLoss } from '../losses/found-loss.ts';
 import type { RedisReport } from '../store-switch/switch-obstacles.ts';
 

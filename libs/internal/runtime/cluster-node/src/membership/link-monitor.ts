@@ -1,8 +1,6 @@
 /** Compares this broker's connections with the views of the other brokers, and acts on broken links. */
-import type { MovedGroup } from '@ringwatch/cluster';
-import { BrokenLinks } from '@ringwatch/cluster/internal';
-import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import { BrokenLinks, type MovedGroup } from '@ringwatch/cluster';
+import { alignedDelayMs, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { Peers } from '../routing/peers.ts';
 import { ForwardingLinks } from './forwarding-links.ts';

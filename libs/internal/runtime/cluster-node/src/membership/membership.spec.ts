@@ -1,7 +1,7 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Founding } from '@ringwatch/cluster';
+import type { InitialCluster } from '@ringwatch/cluster';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -27,12 +27,15 @@ const greeter: GreetingClient = {
   close: () => undefined,
 };
 
-function foundingOf(clusterId: string, ...ids: string[]): Founding {
+function foundingOf(clusterId: string, ...ids: string[]): InitialCluster {
   return { clusterId, partitions: 1, members: ids.map((id) => profileOf(id)), replicas: [ids] };
 }
 
 /** Opens the directory of broker `a`, which belongs to `founding`, or an empty directory. */
-async function open(config: Omit<MembershipConfig, 'dataDir'>, founding?: Founding): Promise<Membership> {
+async function open(
+  config: Omit<MembershipConfig, 'dataDir'>,
+  founding?: InitialCluster,
+): Promise<Membership> {
   const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));
   if (founding !== undefined) await saveClusterFile(dataDir, { version: 1, brokerId: 'a', founding });
   const membership = await openMembership({
@@ -51,7 +54,7 @@ async function open(config: Omit<MembershipConfig, 'dataDir'>, founding?: Foundi
 }
 
 /** Starts broker `b` of the cluster `founding`. It reports `yours` as the node id of every sender. */
-function startPeer(founding: Founding, yours?: number): void {
+function startPeer(founding: InitialCluster, yours?: number): void {
   const greeting = { member: profileOf('b'), sees: [], founding, nodeId: numberOf(founding, 'b'), yours };
   listeners.set('b', { greet: () => greeting });
 }

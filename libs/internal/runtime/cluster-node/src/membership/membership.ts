@@ -20,7 +20,7 @@ import {
 import { numberOf } from '../node-id.ts';
 import { REPLICAS_MAX } from '@ringwatch/hash-ring';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import type { FormerCluster } from '@ringwatch/metrics-store/internal';
+import type { FormerCluster } from '@ringwatch/metrics-store';
 import type { NodeId } from '@ringwatch/raft';
 import { withBoundPorts, type BoundAddresses } from './bound-ports.ts';
 import { openClusterFile, saveClusterFile, type ClusterFile } from './cluster-file.ts';

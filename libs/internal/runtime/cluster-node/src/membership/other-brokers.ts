@@ -6,8 +6,13 @@
  * 2. The control log assigns node ids. A member cannot claim another member's id.
  * 3. A removed member no longer receives the control log, so it learns of its removal from a greeting.
  */
-import type { ClusterMember, MemberAddresses, MemberProfile, LivenessReport } from '@ringwatch/cluster';
-import type { LinkView } from '@ringwatch/cluster/internal';
+import type {
+  ClusterMember,
+  LinkView,
+  LivenessReport,
+  MemberAddresses,
+  MemberProfile,
+} from '@ringwatch/cluster';
 import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { nameIn } from './cluster-file.ts';

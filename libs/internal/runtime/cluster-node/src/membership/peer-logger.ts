@@ -1,5 +1,4 @@
-import type { ControlState } from '@ringwatch/cluster';
-import { memberNameOf } from '@ringwatch/cluster/internal';
+import { memberNameOf, type ControlState } from '@ringwatch/cluster';
 import type { Logger } from '@ringwatch/kernel';
 
 /**

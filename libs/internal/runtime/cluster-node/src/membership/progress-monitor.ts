@@ -1,14 +1,13 @@
 /** Compares the progress of all brokers every second, and takes over the groups of a slow broker. */
-import type { MovedGroup } from '@ringwatch/cluster';
 import {
   DelayMeter,
   HUNG_MS,
   SlowBrokers,
   type BrokerProgress,
+  type MovedGroup,
   type SlowResource,
-} from '@ringwatch/cluster/internal';
-import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+} from '@ringwatch/cluster';
+import { alignedDelayMs, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { Peers } from '../routing/peers.ts';
 import type { BrokerCondition, PeerSilences } from './greeting-protocol.ts';

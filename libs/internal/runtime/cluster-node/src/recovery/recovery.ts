@@ -9,8 +9,7 @@
  */
 import type { ClusterMember } from '@ringwatch/cluster';
 import type { InspectGroupsReply, InspectGroupsRequest, RecoverGroupRequest } from '@ringwatch/contracts';
-import { Fault, sleep, toFault } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { Fault, hasFeature, sleep, toFault } from '@ringwatch/kernel';
 import type { ThreadGroup } from '@ringwatch/raft-node';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';

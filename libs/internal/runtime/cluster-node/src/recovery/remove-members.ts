@@ -1,7 +1,6 @@
 /** Removes lost members from the control state, and the former members from a restored cluster. */
-import type { RecoveredCopy } from '@ringwatch/cluster/internal';
-import { Fault } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import type { RecoveredCopy } from '@ringwatch/cluster';
+import { Fault, hasFeature } from '@ringwatch/kernel';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import { appliedMembers, forceQuorum, hasLostQuorum, type IsLost, type LocalNode } from './force-quorum.ts';

@@ -1,8 +1,7 @@
 /** A seeded model test: one broker without replicas searches for a leader that keeps changing. */
 import type { ClusterMember } from '@ringwatch/cluster';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, FEATURE_VERSIONS } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
-import { FEATURE_VERSIONS } from '@ringwatch/kernel/internal/cluster-features';
 import { afterEach, expect, test, vi } from 'vitest';
 import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { LeaderFinder, Redirect } from './leader-finder.ts';

@@ -8,8 +8,7 @@
  * 4. The search skips a node that timed out until that node responds to a probe, so a frozen broker delays
  *    only the requests that were in flight.
  */
-import { Fault, toFault, type Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { Fault, hasFeature, toFault, type Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { PartitionDirectory, PartitionDirectoryOptions } from './partition-directory.ts';
 

@@ -5,8 +5,7 @@
  */
 import { Metadata } from '@grpc/grpc-js';
 import type { GetLeadershipReply, GetLeadersReply, MemberAddresses } from '@ringwatch/contracts';
-import type { Clock } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature, type Clock } from '@ringwatch/kernel';
 import type { PartitionDirectory, PartitionDirectoryOptions } from './partition-directory.ts';
 import type { PeerChannels } from './peer-channels.ts';
 

@@ -17,11 +17,9 @@ import {
   type SchemaTable,
   type Selection,
 } from '@ringwatch/metrics';
-import type { RetireHost } from '@ringwatch/partition/internal';
-import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
+import type { DeleteSeries, RetireHost } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
-import type { HostStorage, Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
-import type { PartitionReplica } from '@ringwatch/replica/internal';
+import type { HostStorage, Outcome, PartitionReplica, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import { toForwardReply, writeOfRequest } from './forwarded-samples.ts';
 
 type ServingReplica = Pick<PartitionReplica, 'state' | 'writer' | 'reader' | 'flush'>;

@@ -1,8 +1,7 @@
 import { ChannelCredentials, Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import { PeerServiceService, type Part, type PartOutcome } from '@ringwatch/contracts';
 import { silentLogger } from '@ringwatch/kernel';
-import { FakeClock } from '@ringwatch/kernel/fake';
-import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
+import { DroppingProxy, FakeClock } from '@ringwatch/kernel/fake';
 import { Block, encodeBlock, packValues, schemaOf, type Selection } from '@ringwatch/metrics';
 import { afterEach, expect, test } from 'vitest';
 import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';

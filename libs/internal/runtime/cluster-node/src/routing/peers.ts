@@ -23,10 +23,9 @@ import {
   type Part,
   type PartOutcome,
 } from '@ringwatch/contracts';
-import { Fault, toFault, type Clock } from '@ringwatch/kernel';
-import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
+import { Fault, StallDetector, toFault, type Clock } from '@ringwatch/kernel';
 import { gatherBlock, selectedBytes, type Selection } from '@ringwatch/metrics';
-import type { RetireHost } from '@ringwatch/partition/internal';
+import type { RetireHost } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import { Submissions, type Outcome } from '@ringwatch/replica';
 import { Redirect } from './leader-finder.ts';

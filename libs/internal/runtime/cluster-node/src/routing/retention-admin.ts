@@ -2,10 +2,13 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { SETTINGS_KEY } from '@ringwatch/config-store';
 import type { ForwardRetentionReply, ForwardRetentionRequest } from '@ringwatch/contracts';
-import { Fault, Semaphore, toFault, type Clock } from '@ringwatch/kernel';
-import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { controlEntry } from '@ringwatch/partition';
-import type { RetentionEntry, RetentionRule, RetentionRules } from '@ringwatch/partition/internal';
+import { Fault, FEATURE_VERSIONS, hasFeature, Semaphore, toFault, type Clock } from '@ringwatch/kernel';
+import {
+  controlEntry,
+  type RetentionEntry,
+  type RetentionRule,
+  type RetentionRules,
+} from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import { RetentionEffects, type RetentionApplier, type RetentionEffect } from '@ringwatch/sealing';
 import type { HostedPartition } from '../hosting/hosted-partition.ts';

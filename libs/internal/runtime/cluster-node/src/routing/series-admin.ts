@@ -2,13 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import type { ControlState } from '@ringwatch/cluster';
 import type { CleanTombstonesReply, DeleteSeriesReply, DeleteSeriesRequest } from '@ringwatch/contracts';
-import { Fault, toFault } from '@ringwatch/kernel';
-import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import {
-  SERIES_DELETIONS_MAX,
-  type DeletedSeries,
-  type DeleteSeries,
-} from '@ringwatch/partition/internal/tombstones';
+import { Fault, FEATURE_VERSIONS, hasFeature, toFault } from '@ringwatch/kernel';
+import { SERIES_DELETIONS_MAX, type DeletedSeries, type DeleteSeries } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import type { SealedStore } from '@ringwatch/sealing';
 import { callPeer } from './call-peer.ts';

@@ -1,4 +1,4 @@
-import { FEATURE_VERSIONS } from '@ringwatch/kernel/internal/cluster-features';
+import { FEATURE_VERSIONS } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import type { ReadIndex } from '../hosting/read-index.ts';
 import type { ReplicaSet } from '../hosting/replica-set.ts';

@@ -1,9 +1,8 @@
 /** Presents a broker's partitions to its read path. */
 import type { ControlState } from '@ringwatch/cluster';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
-import type { Missing } from '@ringwatch/replica';
-import type { ReplicaReader } from '@ringwatch/replica/internal';
+import type { Missing, ReplicaReader } from '@ringwatch/replica';
 import type { HostedPartition } from '../hosting/hosted-partition.ts';
 import type { ReadIndex } from '../hosting/read-index.ts';
 import type { ReplicaSet } from '../hosting/replica-set.ts';

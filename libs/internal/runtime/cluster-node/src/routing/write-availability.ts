@@ -1,6 +1,6 @@
 /** Reports which partitions accept writes, as far as this broker can tell. */
 import type { NodeId } from '@ringwatch/raft';
-import { FILL_MAX } from '@ringwatch/replica/internal';
+import { FILL_MAX } from '@ringwatch/replica';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { FullStore } from '../membership/greeting-protocol.ts';
 import type { LinkMonitor } from '../membership/link-monitor.ts';

@@ -16,16 +16,13 @@ import {
   type PartOutcome,
 } from '@ringwatch/contracts';
 import { LeaderCheck } from '@ringwatch/ingest';
-import { Fault, silentLogger, toFault } from '@ringwatch/kernel';
+import { Fault, FEATURE_VERSIONS, hasFeature, silentLogger, toFault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
-import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Block, encodeBlock, packValues, schemaOf, SchemaTable, type Selection } from '@ringwatch/metrics';
-import { PartitionState } from '@ringwatch/partition';
-import type { RetireHost } from '@ringwatch/partition/internal';
-import { EntryCache } from '@ringwatch/replica';
-import { PartitionReplica } from '@ringwatch/replica/internal';
-import { DISCARDED_SAMPLES, FakeTarget, MemoryLog } from '@ringwatch/replica/internal/fake';
+import { PartitionState, type RetireHost } from '@ringwatch/partition';
+import { EntryCache, PartitionReplica } from '@ringwatch/replica';
+import { DISCARDED_SAMPLES, FakeTarget, MemoryLog } from '@ringwatch/replica/fake';
 import { HostSamples } from '@ringwatch/samples';
 import { afterEach, expect, test } from 'vitest';
 import { PeerChannels } from './peer-channels.ts';

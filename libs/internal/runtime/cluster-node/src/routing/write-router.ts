@@ -1,10 +1,7 @@
 /** Sends writes and host administration to the leaders of their partitions: this broker, or any other. */
-import { Fault, toFault } from '@ringwatch/kernel';
-import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { Fault, FEATURE_VERSIONS, hasFeature, toFault } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
-import type { PartitionState } from '@ringwatch/partition';
-import type { RetireHost } from '@ringwatch/partition/internal';
-import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
+import type { DeleteSeries, PartitionState, RetireHost } from '@ringwatch/partition';
 import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import { outcomeOfReply, toForwardRequest } from './forwarded-samples.ts';
 import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
@@ -84,7 +81,7 @@ export class WriteRouter {
     return hasFeature(this.options.state().clusterVersion, 'longSeries');
   }
 
-  /** @internal Whether every broker of the cluster joins the parts of native histograms. */
+  /** Whether every broker of the cluster joins the parts of native histograms. */
   get acceptsHistograms(): boolean {
     return hasFeature(this.options.state().clusterVersion, 'histograms');
   }

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { BucketDocument, StorageCluster } from '@ringwatch/config-store';
 import type { BucketAddress, S3Address } from '@ringwatch/history-blocks';
 import { toFault } from '@ringwatch/kernel';
-import { storageClusterUrl } from '@ringwatch/metrics-store/internal';
+import { storageClusterUrl } from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER } from '@ringwatch/partition';
 
 /** Stands in for `--redis-url` with the embedded store. A document replaces its server. */

@@ -1,4 +1,4 @@
-import { SETTINGS_ENTRY_BYTES_MAX, SettingsTable, type SettingsDocument } from '@ringwatch/cluster/internal';
+import { SETTINGS_ENTRY_BYTES_MAX, SettingsTable, type SettingsDocument } from '@ringwatch/cluster';
 import { expect, test } from 'vitest';
 import { changesOf, type SettingsSources } from './settings-changes.ts';
 import { byId } from './settings-documents.ts';

@@ -15,7 +15,7 @@ import {
   settingsBytesOf,
   type SettingsChange,
   type SettingsDocument,
-} from '@ringwatch/cluster/internal';
+} from '@ringwatch/cluster';
 import { compareVersions } from '@ringwatch/config-store';
 import { familyOfId } from '@ringwatch/config-store/internal';
 import { byId, isLater, SETTINGS_FAMILIES, type DocumentsById } from './settings-documents.ts';

@@ -2,13 +2,10 @@
  * Commits the settings while this broker leads the control group. A difference between the leader's copy of
  * the configuration and the committed table starts a pass; settings-changes.ts decides what the pass commits.
  */
-import type { ControlEntry } from '@ringwatch/cluster';
-import { SettingsTable } from '@ringwatch/cluster/internal';
+import { SettingsTable, type ControlEntry } from '@ringwatch/cluster';
 import { abbreviateList, type Family, type SourceOfTruth } from '@ringwatch/config-store';
 import { familyOfId, Wakeup, type AuthorityState } from '@ringwatch/config-store/internal';
-import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { alignedDelayMs, hasFeature, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { changesOf, differs, type SettingsSources } from './settings-changes.ts';
 import {
   byId,

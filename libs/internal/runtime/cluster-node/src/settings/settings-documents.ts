@@ -9,8 +9,7 @@
  *
  * Tested by settings-committer.spec.ts.
  */
-import type { ControlState } from '@ringwatch/cluster';
-import type { SettingsDocument, SettingsSnapshot } from '@ringwatch/cluster/internal';
+import type { ControlState, SettingsDocument, SettingsSnapshot } from '@ringwatch/cluster';
 import {
   compareVersions,
   hashOf,

@@ -16,17 +16,11 @@ import {
   type StorageCluster,
 } from '@ringwatch/config-store';
 import { DEFAULT_LAYOUT, withDefaultSettings } from '@ringwatch/config-store/internal';
-import { compileGlob } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { compileGlob, hasFeature } from '@ringwatch/kernel';
 import { LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
-import { MAIN_CLUSTER, type StorageRouting } from '@ringwatch/partition';
+import { MAIN_CLUSTER, type RetentionRules, type StorageRouting } from '@ringwatch/partition';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
-import type { RetentionRules } from '@ringwatch/partition/internal';
-import {
-  DEFAULT_HISTOGRAM_LIMITS,
-  ROLLUP_RETENTION_MS,
-  type HistogramLimits,
-} from '@ringwatch/samples/internal';
+import { DEFAULT_HISTOGRAM_LIMITS, ROLLUP_RETENTION_MS, type HistogramLimits } from '@ringwatch/samples';
 import { SettingsDocuments } from './settings-documents.ts';
 
 export interface Settings {
@@ -117,12 +111,11 @@ export class SettingsHolder {
     return this.#promoteResourceAttributes;
   }
 
-  /** @internal */
   get otlpOptions(): { readonly countsFromStart: boolean; readonly keepsAttributes: boolean } {
     return this.#otlpOptions;
   }
 
-  /** @internal Returns undefined if a cluster of this version does not store native histograms. */
+  /** Returns undefined if a cluster of this version does not store native histograms. */
   histogramLimitsAt(clusterVersion: number): HistogramLimits | undefined {
     return hasFeature(clusterVersion, 'histograms') ? this.#histogramLimits : undefined;
   }

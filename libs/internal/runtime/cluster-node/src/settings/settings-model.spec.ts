@@ -1,5 +1,5 @@
 /** A seeded model: leaders with stale copies and delayed proposals, and a Consul that fails or is rebuilt. */
-import { SettingsTable, type SettingsChange, type SettingsDocument } from '@ringwatch/cluster/internal';
+import { SettingsTable, type SettingsChange, type SettingsDocument } from '@ringwatch/cluster';
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';

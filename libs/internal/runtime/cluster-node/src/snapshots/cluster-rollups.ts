@@ -5,9 +5,8 @@
  */
 import type { ControlState } from '@ringwatch/cluster';
 import type { GetRollupsReply } from '@ringwatch/contracts';
-import { Fault, toFault } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import type { RollupRecord } from '@ringwatch/metrics/internal';
+import { Fault, hasFeature, toFault } from '@ringwatch/kernel';
+import type { RollupRecord } from '@ringwatch/metrics';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import { callPeer } from '../routing/call-peer.ts';
 import type { Routing } from '../routing/routing.ts';

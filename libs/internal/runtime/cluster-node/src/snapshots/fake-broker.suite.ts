@@ -1,7 +1,7 @@
 /** A broker for the snapshot specs, with a real embedded store and a real log, but no running Raft. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Founding } from '@ringwatch/cluster';
+import type { InitialCluster } from '@ringwatch/cluster';
 import { xxh32 } from '@ringwatch/hash-ring';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
@@ -65,7 +65,7 @@ export async function openBroker(
   sources: SnapshotSources,
 ): Promise<{ readonly snapshots: Snapshots; readonly store: EmbeddedStore }> {
   for (const name of ['store', 'raft/wal']) mkdirSync(join(dataDir, name), { recursive: true });
-  const founding = { clusterId: 'old', replicas: [] } as unknown as Founding;
+  const founding = { clusterId: 'old', replicas: [] } as unknown as InitialCluster;
   await saveClusterFile(dataDir, { version: 1, brokerId: `b${nodeId}`, nodeId, founding });
   const store = await EmbeddedStore.open({ folder: join(dataDir, 'store') });
   const reports = HOSTS.map((hostId) => reportOf({ hostId, timestamp: TIMESTAMP, metrics: { nodeId } }));

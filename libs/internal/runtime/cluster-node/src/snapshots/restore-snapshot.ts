@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { xxh32 } from '@ringwatch/hash-ring';
 import { FolderBucket, LocalCatalogue, totalBytes } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
-import { importPartitions } from '@ringwatch/metrics-store/internal';
+import { importPartitions } from '@ringwatch/metrics-store';
 import type { NodeId } from '@ringwatch/raft';
 import { BLOCKS_FOLDER } from '@ringwatch/sealing';
 import { writeClockFile } from '../clock/clock-file.ts';

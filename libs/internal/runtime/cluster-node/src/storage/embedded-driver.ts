@@ -1,7 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { Semaphore } from '@ringwatch/kernel';
-import { EmbeddedStore } from '@ringwatch/metrics-store';
-import { adoptMarks, EmbeddedLifetimes, WRITES_MAX } from '@ringwatch/metrics-store/internal';
+import { adoptMarks, EmbeddedLifetimes, EmbeddedStore, WRITES_MAX } from '@ringwatch/metrics-store';
 import { SealedStore } from '@ringwatch/sealing';
 import type { StoreDriver } from './store-driver.ts';
 

@@ -1,6 +1,6 @@
 /** Notices another ringwatch system that writes the Redis key space of this cluster. */
 import { sleep, type Clock, type Logger } from '@ringwatch/kernel';
-import { listActiveWriters, type KeySpaceWriters } from '@ringwatch/metrics-store/internal/key-space-writers';
+import { listActiveWriters, type KeySpaceWriters } from '@ringwatch/metrics-store/key-space-writers';
 
 const CHECK_EVERY_MS = 10_000;
 /** A running system writes at least its own metrics within this time. */

@@ -2,7 +2,7 @@
  * Tells the stores what the broker's logs permit. The stores open first, so each guard refuses until its log
  * is open.
  */
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { hasFeature } from '@ringwatch/kernel';
 import { migrationGap } from '@ringwatch/migration';
 import type { SealingGuards } from '@ringwatch/sealing';
 import type { HostedPartition } from '../hosting/hosted-partition.ts';

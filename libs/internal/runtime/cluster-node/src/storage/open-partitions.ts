@@ -1,8 +1,7 @@
 /** Opens the broker's store, its log and its Raft groups, and applies their logs. */
 import { statfs } from 'node:fs/promises';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import type { MetricsStore } from '@ringwatch/metrics-store';
-import type { StorageClusters } from '@ringwatch/metrics-store/internal';
+import { hasFeature } from '@ringwatch/kernel';
+import type { MetricsStore, StorageClusters } from '@ringwatch/metrics-store';
 import { migrationGap, migrationSettings, type Migration } from '@ringwatch/migration';
 import type { RetentionHistory } from '@ringwatch/query';
 import type { RaftThread, ThreadGroup } from '@ringwatch/raft-node';
@@ -32,7 +31,7 @@ import { listFullStores } from '../routing/write-availability.ts';
 import type { StoreSwitch } from '../store-switch/store-switch.ts';
 import { withPeerNames } from '../membership/peer-logger.ts';
 import type { KeySpaceWatch } from './key-space-watch.ts';
-import { startMigration } from './legacy/start-migration.ts';
+import { startMigration } from './start-migration.ts';
 import { LogGuards } from './log-guards.ts';
 import { openControlLog } from './open-control-log.ts';
 import { startRetentionApplier } from './open-retention.ts';

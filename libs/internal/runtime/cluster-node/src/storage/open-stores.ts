@@ -1,8 +1,8 @@
 /** Opens the broker's stores, and connects them to the shared buckets and the metrics. */
 import { MAIN_STORAGE_KEY, type BucketDocument } from '@ringwatch/config-store';
 import { systemClock } from '@ringwatch/kernel/system';
-import { ReadFailureLog, type StorageClusters } from '@ringwatch/metrics-store/internal';
-import type { PartitionReplica, Target } from '@ringwatch/replica/internal';
+import { ReadFailureLog, type StorageClusters } from '@ringwatch/metrics-store';
+import type { PartitionReplica, Target } from '@ringwatch/replica';
 import {
   buildTarget,
   openSharedHistory,

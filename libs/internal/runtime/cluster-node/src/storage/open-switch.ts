@@ -1,7 +1,7 @@
 /** Connects the switch to Redis to the broker's stores, control group and heartbeats. */
 import { systemClock } from '@ringwatch/kernel/system';
 import type { RaftThread } from '@ringwatch/raft-node';
-import type { NextStore } from '@ringwatch/replica/internal';
+import type { NextStore } from '@ringwatch/replica';
 import type { HistoryMover } from '../history/history-mover.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import { StoreSwitch } from '../store-switch/store-switch.ts';

@@ -1,10 +1,8 @@
 /** Derives the settings that a leader writes to its partition's log. */
-import type { StorePhase } from '@ringwatch/cluster/internal';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { RESERVE_FRACTION } from '@ringwatch/kernel/internal/shares';
+import type { StorePhase } from '@ringwatch/cluster';
+import { hasFeature, RESERVE_FRACTION } from '@ringwatch/kernel';
 import type { MetricsStore } from '@ringwatch/metrics-store';
-import type { PartitionSettings } from '@ringwatch/partition';
-import { OTHER_HOSTS_FACTOR } from '@ringwatch/partition/internal';
+import { OTHER_HOSTS_FACTOR, type PartitionSettings } from '@ringwatch/partition';
 import type { SettingsHolder } from '../settings/settings-holder.ts';
 
 /** The name of the main Redis target in the partitions' logs. */

@@ -1,5 +1,5 @@
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
-import { StorageClusters } from '@ringwatch/metrics-store/internal';
+import { StorageClusters } from '@ringwatch/metrics-store';
 import { redisTargetParts } from '@ringwatch/sealing';
 import type { StoreDriver } from './store-driver.ts';
 

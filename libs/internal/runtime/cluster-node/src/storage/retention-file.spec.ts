@@ -1,8 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { silentLogger } from '@ringwatch/kernel';
-import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
+import { GuardedClock, silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import { openRetentionHistory } from './retention-file.ts';

@@ -2,8 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Clock, Logger } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
+import { wallMsOf, type Clock, type Logger } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { RetentionHistory } from '@ringwatch/query';
 import { z } from 'zod';

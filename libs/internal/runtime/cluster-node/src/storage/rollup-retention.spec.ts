@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { DAY_MS, HOUR_MS } from '@ringwatch/samples/internal';
+import { DAY_MS, HOUR_MS } from '@ringwatch/samples';
 import { expect, onTestFinished, test } from 'vitest';
 import { RollupRetention } from './rollup-retention.ts';
 

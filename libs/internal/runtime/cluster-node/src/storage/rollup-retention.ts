@@ -9,7 +9,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
-import { dayStartMs, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { dayStartMs, ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { z } from 'zod';
 import type { SettingsHolder } from '../settings/settings-holder.ts';
 

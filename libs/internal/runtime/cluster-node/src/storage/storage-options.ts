@@ -3,7 +3,7 @@ import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Clock, Fault, Logger } from '@ringwatch/kernel';
 import type { CodecName } from '@ringwatch/metrics-store';
 import type { LegacyFolder } from '@ringwatch/migration';
-import type { ReplicaOptions } from '@ringwatch/replica/internal';
+import type { ReplicaOptions } from '@ringwatch/replica';
 import type { TargetMonitoring } from '@ringwatch/sealing';
 import type { ClockGuard } from '../clock/clock-guard.ts';
 import type { MemoryPlan } from '../hosting/memory-plan.ts';

@@ -1,7 +1,6 @@
 /** The interface between the broker and one kind of store (docs/internals/write-path.md). */
 import type { Clock } from '@ringwatch/kernel';
-import type { MetricsStore } from '@ringwatch/metrics-store';
-import type { StorageClusters, StoredLifetimes, TargetScope } from '@ringwatch/metrics-store/internal';
+import type { MetricsStore, StorageClusters, StoredLifetimes, TargetScope } from '@ringwatch/metrics-store';
 import type { SealedHistory, SealedStore, SealingGuards, TargetParts } from '@ringwatch/sealing';
 import type { StorageOptions } from './storage-options.ts';
 

@@ -1,7 +1,7 @@
 /** Identifies the Redis servers that a copy was verified on, and later checks that they still have it. */
 import { isDeepStrictEqual } from 'node:util';
 import { Fault } from '@ringwatch/kernel';
-import type { PrimaryFacts, StorageClusters } from '@ringwatch/metrics-store/internal';
+import type { PrimaryFacts, StorageClusters } from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER, type StoreIdentity } from '@ringwatch/partition';
 import { z } from 'zod';
 import type { ReplicaSet } from '../hosting/replica-set.ts';

@@ -8,9 +8,9 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { Fault } from '@ringwatch/kernel';
-import type { StorageClusters } from '@ringwatch/metrics-store/internal';
+import type { StorageClusters } from '@ringwatch/metrics-store';
 import { clusterOf, MAIN_CLUSTER } from '@ringwatch/partition';
-import { logNameOf, type PartitionReplica } from '@ringwatch/replica/internal';
+import { logNameOf, type PartitionReplica } from '@ringwatch/replica';
 import { hasPendingDeletion, HostCopy, type SealedHistory } from '@ringwatch/sealing';
 import type { MovePass } from './move-passes.ts';
 

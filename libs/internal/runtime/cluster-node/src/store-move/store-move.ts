@@ -10,7 +10,7 @@
  */
 import { createHash } from 'node:crypto';
 import { Fault, Semaphore, toFault, type Logger } from '@ringwatch/kernel';
-import type { PrimaryFacts, StorageClusters } from '@ringwatch/metrics-store/internal';
+import type { PrimaryFacts, StorageClusters } from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER } from '@ringwatch/partition';
 import type { HostCopy, SealedHistory, SealedStore } from '@ringwatch/sealing';
 import type { HistoryMover } from '../history/history-mover.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { StorePhase } from '@ringwatch/cluster/internal';
+import type { StorePhase } from '@ringwatch/cluster';
 import { Fault } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { BLOCKS_FOLDER } from '@ringwatch/sealing';

@@ -1,8 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ControlState, encodeControl } from '@ringwatch/cluster';
-import type { AnyControlEntry } from '@ringwatch/cluster/internal';
+import { ControlState, encodeControl, type AnyControlEntry } from '@ringwatch/cluster';
 import { Fault, randomBelow, silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { controlEntry, PartitionState } from '@ringwatch/partition';

@@ -8,10 +8,8 @@
  *
  * Tested by store-switch.spec.ts.
  */
-import type { ControlState } from '@ringwatch/cluster';
-import type { StoreEntry, StorePhase } from '@ringwatch/cluster/internal';
-import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import type { ControlState, StoreEntry, StorePhase } from '@ringwatch/cluster';
+import { Fault, hasFeature, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { PartitionState, StoreIdentity } from '@ringwatch/partition';
 import { redisRequired, type StoreRecord } from './store-record.ts';
 import { findRedisObstacle, findSwitchObstacle, type RedisReport } from './switch-obstacles.ts';

@@ -1,7 +1,6 @@
 /** Decides from the brokers' reports whether a cluster can switch to Redis, and names the remedy if not. */
-import type { ControlState } from '@ringwatch/cluster';
-import { memberNameOf } from '@ringwatch/cluster/internal';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import { memberNameOf, type ControlState } from '@ringwatch/cluster';
+import { hasFeature } from '@ringwatch/kernel';
 
 export const REDIS_FLAG = '--redis-url (RINGWATCH_REDIS_URL)';
 

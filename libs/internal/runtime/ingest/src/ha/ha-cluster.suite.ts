@@ -1,7 +1,6 @@
 /** A control log whose brokers apply entries only when told to. */
 import { HostScope } from '@ringwatch/access';
-import { versionFor } from '@ringwatch/cluster';
-import { HaTable, type HaChange } from '@ringwatch/cluster/internal';
+import { HaTable, versionFor, type HaChange } from '@ringwatch/cluster';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { SampleBatch } from '@ringwatch/samples';

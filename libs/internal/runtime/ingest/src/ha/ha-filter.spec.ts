@@ -1,5 +1,5 @@
 import { HostScope } from '@ringwatch/access';
-import { HA_PAIRS_MAX } from '@ringwatch/cluster/internal';
+import { HA_PAIRS_MAX } from '@ringwatch/cluster';
 import { expect, test } from 'vitest';
 import { histogramOf, requestOf } from '../histogram-bench.suite.ts';
 import { unrestrictedReporter } from '../reporter-limits.ts';

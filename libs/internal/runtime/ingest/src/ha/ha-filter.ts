@@ -1,16 +1,18 @@
 /** Keeps the samples of the elected replica of each HA pair, and removes their replica label. */
 import { hash } from 'node:crypto';
-import { HA_PAIRS_MAX } from '@ringwatch/cluster/internal';
+import { HA_PAIRS_MAX } from '@ringwatch/cluster';
 import { Fault, type Clock } from '@ringwatch/kernel';
-import { preview } from '@ringwatch/metrics/internal';
-import { SampleBatch, type HostSamples, type SampleRequest } from '@ringwatch/samples';
+import { preview } from '@ringwatch/metrics';
 import {
   copyCells,
   labelLookupOf,
   listHistograms,
+  SampleBatch,
   withoutLabel,
+  type HostSamples,
   type RequestHistograms,
-} from '@ringwatch/samples/internal';
+  type SampleRequest,
+} from '@ringwatch/samples';
 import { senderNameOf, type Reporter } from '../reporter-limits.ts';
 import type { ReplicaElection, Verdict } from './replica-election.ts';
 import { SampleSummary } from './sample-summary.ts';
@@ -34,7 +36,7 @@ export interface FilteredRequest {
   readonly request: SampleRequest;
   /** The samples of standby replicas, and those whose time another replica has covered. */
   readonly dropped: number;
-  /** @internal As `dropped`, for native histograms. */
+  /** As `dropped`, for native histograms. */
   readonly droppedHistograms?: number;
 }
 

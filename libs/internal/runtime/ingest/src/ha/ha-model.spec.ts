@@ -1,5 +1,5 @@
 /** Seeded models of a pair that writes through three brokers. */
-import { HaTable } from '@ringwatch/cluster/internal';
+import { HaTable } from '@ringwatch/cluster';
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';

@@ -1,8 +1,7 @@
 /** Lists the HA pairs with their problems, and fails a pair over for an operator. */
-import { HA_HASHES_MAX, type HaElection, type ReplicaStatus } from '@ringwatch/cluster/internal';
-import { Fault, type Clock } from '@ringwatch/kernel';
-import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { preview } from '@ringwatch/metrics/internal';
+import { HA_HASHES_MAX, type HaElection, type ReplicaStatus } from '@ringwatch/cluster';
+import { Fault, FEATURE_VERSIONS, hasFeature, type Clock } from '@ringwatch/kernel';
+import { preview } from '@ringwatch/metrics';
 import { FAILOVER_MS, type HaSettings } from './ha-filter.ts';
 import { computeMarginMs, type ElectionLog } from './replica-election.ts';
 

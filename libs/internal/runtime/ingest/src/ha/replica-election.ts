@@ -18,11 +18,17 @@ import {
   type HaChange,
   type HaElection,
   type ReplicaActivity,
-} from '@ringwatch/cluster/internal';
-import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import { isFromFuture } from '@ringwatch/kernel/internal/future';
-import { Holdings } from '@ringwatch/kernel/internal/shares';
+} from '@ringwatch/cluster';
+import {
+  Fault,
+  hasFeature,
+  Holdings,
+  isFromFuture,
+  sleep,
+  toFault,
+  type Clock,
+  type Logger,
+} from '@ringwatch/kernel';
 import { LRUCache } from 'lru-cache';
 import { SampleSummary } from './sample-summary.ts';
 

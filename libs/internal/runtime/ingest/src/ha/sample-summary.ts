@@ -1,6 +1,6 @@
 /** Summarises the samples of one replica, for its lease and its status. */
 import { crc32 } from 'node:zlib';
-import { HA_HASHES_MAX, type ReplicaActivity } from '@ringwatch/cluster/internal';
+import { HA_HASHES_MAX, type ReplicaActivity } from '@ringwatch/cluster';
 
 /** Only `up` shows the replica's clock. An exporter's own timestamps must not delay a failover for long. */
 const EXPOSED_AHEAD_MS_MAX = 60_000;

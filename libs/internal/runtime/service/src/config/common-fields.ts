@@ -1,7 +1,6 @@
 /** Configuration fields that all processes share, so that parsing, defaults and help text agree. */
 import { isIPv6 } from 'node:net';
-import { toFault } from '@ringwatch/kernel';
-import { parseHostPort, stripBrackets } from '@ringwatch/kernel/internal/address';
+import { parseHostPort, stripBrackets, toFault } from '@ringwatch/kernel';
 import { z } from 'zod';
 import { isNetwork } from '../client-address.ts';
 import { toBindableHost } from '../listen-address.ts';

@@ -2,7 +2,7 @@
  * Reads raw field values from flags, the environment and a file, in that order of precedence. Errors are
  * collected rather than thrown, so that the user sees all of them at once.
  */
-import { parseSize } from '@ringwatch/kernel/internal/text';
+import { parseSize } from '@ringwatch/kernel/text';
 import type { ConfigField } from './config-field.ts';
 
 /** The values from the command line and the environment, before validation. */

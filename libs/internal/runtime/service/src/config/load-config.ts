@@ -5,7 +5,7 @@
  *    (EX_CONFIG).
  * 2. Secrets and the user part of URLs never reach a log: {@link redactConfig}.
  */
-import { SIZE_FORMS } from '@ringwatch/kernel/internal/text';
+import { SIZE_FORMS } from '@ringwatch/kernel/text';
 import { z } from 'zod';
 import { describeBuild } from '../build.ts';
 import { describeConfig, type ConfigField, type ConfigSchema } from './config-field.ts';

@@ -2,7 +2,7 @@
  * Parses the YAML of a configuration file. This module is imported on demand, so that a process without a
  * file never loads the YAML library. No message quotes the file, because any part of it may be a secret.
  */
-import { findPasteError } from '@ringwatch/kernel/internal/text';
+import { findPasteError } from '@ringwatch/kernel/text';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
 import type { Document, ErrorCode, Node, Pair } from 'yaml';
 

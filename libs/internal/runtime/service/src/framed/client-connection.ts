@@ -2,8 +2,7 @@
 import type { Socket } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import type { WritePacket } from '@nestjs/microservices';
-import type { Clock } from '@ringwatch/kernel';
-import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
+import { StallDetector, type Clock } from '@ringwatch/kernel';
 import { decodeStatus, serviceError } from './frame-bodies.ts';
 import { CALLS_MAX, FrameKind, FrameSocket, HELLO } from './frame-socket.ts';
 

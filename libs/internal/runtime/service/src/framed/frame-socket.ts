@@ -3,8 +3,7 @@
  * specified in docs/internals/formats/call-frames.md.
  */
 import type { Socket } from 'node:net';
-import type { Clock } from '@ringwatch/kernel';
-import { FrameSplitter } from '@ringwatch/kernel/internal/frames';
+import { FrameSplitter, type Clock } from '@ringwatch/kernel';
 
 export const FrameKind = {
   hello: 1,

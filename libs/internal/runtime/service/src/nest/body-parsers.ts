@@ -2,7 +2,7 @@
 import type { FastifyAdapter, NestFastifyApplication } from '@nestjs/platform-fastify';
 import type { FastifyError, FastifyRequest } from 'fastify';
 import { Fault } from '@ringwatch/kernel';
-import { decodeText, parseJson, type JsonLimits } from '@ringwatch/kernel/internal/text';
+import { decodeText, parseJson, type JsonLimits } from '@ringwatch/kernel/text';
 
 const JSON_TYPE = 'application/json';
 const FORM_TYPE = 'application/x-www-form-urlencoded';

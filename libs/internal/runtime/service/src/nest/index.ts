@@ -1,8 +1,14 @@
 export { bootstrap, type BootstrapOptions, type RunningApp } from './bootstrap.ts';
 export { CONNECTIONS_MAX, CONNECTIONS_PER_ADDRESS_MAX } from '../connections.ts';
 export { PatternListener } from './pattern-listener.ts';
-export { UnaryClients, type UnaryClientsOptions } from './unary-clients.ts';
+export { UnaryClients } from './unary-clients.ts';
 export { FRAME, GuardedRoutes, UPGRADE, type GuardedRoute, type RouteRights } from './route-rights.ts';
-export { FaultFilter, faultOf } from './fault-filter.ts';
-export type { PackageDefinition } from './decode-strictly.ts';
-export { grpcGuests, headersOf, tokenInterceptor } from './token-interceptor.ts';
+export { headersOf, tokenInterceptor } from './token-interceptor.ts';
+export { FramedClient } from '../framed/framed-client.ts';
+export { FRAMED } from '../framed/framed-server.ts';
+export { routesOfApp, routesOfControllers } from '../routes/declared-routes.ts';
+export { LOAD_ROUTE, selectLoadView } from '../routes/load-route.ts';
+export { OPENAPI_ROUTE, openApiPaths } from '../routes/openapi-paths.ts';
+export type { DeclaredRoute, OperationVariant, RouteDeclaration } from '../routes/route-declaration.ts';
+export { Route } from '../routes/route.ts';
+export { validateRequest } from '../routes/validation.ts';

@@ -64,6 +64,3 @@ export function headersOf(metadata: Metadata): IncomingHttpHeaders {
   const [authorization] = metadata.get('authorization');
   return authorization === undefined ? {} : { authorization: String(authorization) };
 }
-
-/** @deprecated Use {@link tokenInterceptor}. */
-export const grpcGuests = tokenInterceptor;

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ChannelCredentials, Server, ServerCredentials, status, type sendUnaryData } from '@grpc/grpc-js';
-import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
+import { DroppingProxy } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { UnaryClients } from './unary-clients.ts';

@@ -11,8 +11,17 @@ import {
   type Schema,
   type Summary,
 } from '@ringwatch/metrics';
-import { describePage, readPage, type EncodedPage, type StoredPage } from '@ringwatch/samples';
-import { encodePage, HOUR_MS, layOutPages, RollupPage, RollupPageWriter } from '@ringwatch/samples/internal';
+import {
+  describePage,
+  encodePage,
+  HOUR_MS,
+  layOutPages,
+  readPage,
+  RollupPage,
+  RollupPageWriter,
+  type EncodedPage,
+  type StoredPage,
+} from '@ringwatch/samples';
 import { toInstant, type Mask } from './mask.ts';
 
 export interface MaskedChunk {

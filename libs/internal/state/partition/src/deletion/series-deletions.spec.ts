@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { encodeBlock } from '@ringwatch/metrics';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { parseSelector } from '@ringwatch/promql';
 import { HostSamples } from '@ringwatch/samples';
 import { expect, test } from 'vitest';

@@ -1,8 +1,7 @@
 /** A tombstone names deleted data by its hosts, its origin, the labels of its keys and its time. */
-import { metricName, parseSeriesKey, type Schema } from '@ringwatch/metrics';
-import { upgradeSeriesKey } from '@ringwatch/metrics/internal';
+import { metricName, parseSeriesKey, upgradeSeriesKey, type Schema } from '@ringwatch/metrics';
 import { compileMatcher, METRIC_NAME, type Matcher } from '@ringwatch/promql';
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 
 export type SeriesOrigin = 'imported' | 'reported';
 

@@ -6,7 +6,7 @@
  * 2. A copied group is accepted only while its original is retained, which keeps its numbers valid.
  * 3. No state is kept per sample: readers and stores drop repeats.
  */
-import { HistogramSeries } from '@ringwatch/samples/internal';
+import { HistogramSeries } from '@ringwatch/samples';
 import type { SeriesDeletions } from '../deletion/series-deletions.ts';
 import type { HostTable } from '../host-table.ts';
 import type { HostKind, HostRecord } from '../host.ts';
@@ -38,7 +38,7 @@ interface State {
 export class ActiveSeries {
   /** Ascending in both fields. Only the first step can be before the retained log. */
   steps: SampleStep[] = [];
-  /** @internal The active series that store histograms. They follow from the keys, and are not saved. */
+  /** The active series that store histograms. They follow from the keys, and are not saved. */
   readonly histograms = new HistogramSeries();
   /** The table of every host that has had samples. */
   readonly #tables = new Map<HostRecord, SeriesTable>();

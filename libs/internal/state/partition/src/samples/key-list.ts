@@ -5,7 +5,7 @@
  *     key   varint bytes of the prefix | varint bytes of the suffix | varint bytes of the rest | the rest
  */
 import { Fault } from '@ringwatch/kernel';
-import { ByteReader, type ByteWriter } from '@ringwatch/metrics/internal';
+import { ByteReader, type ByteWriter } from '@ringwatch/metrics';
 import { viewOf } from './sample-block.ts';
 
 /** The format's limit on one key, in bytes of UTF-8. The configurable limit is lower. */

@@ -1,5 +1,5 @@
 /** Encodes `samples` entries. The format is described in sample-block.ts. Hot path. */
-import { ByteWriter } from '@ringwatch/metrics/internal';
+import { ByteWriter } from '@ringwatch/metrics';
 import type { HostSamples, MetricMetadata } from '@ringwatch/samples';
 import { ENTRY_HEADER_BYTES, writeEntryHeader } from '../entry.ts';
 import { showsRunning } from '../liveness.ts';

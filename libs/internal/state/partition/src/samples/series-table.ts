@@ -9,9 +9,8 @@
  *
  * Hot path: the table is mutated in place, and has no object per series besides its key.
  */
-import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
-import { hasHostName } from '@ringwatch/samples';
-import { HistogramSeries } from '@ringwatch/samples/internal';
+import { ByteReader, ByteWriter } from '@ringwatch/metrics';
+import { hasHostName, HistogramSeries } from '@ringwatch/samples';
 import { readKeys, writeKeys } from './key-list.ts';
 import { isMachineKey } from './machine-metrics.ts';
 import { viewOf, type SampleGroup } from './sample-block.ts';
@@ -30,7 +29,7 @@ export class SeriesTable {
   hasHostName = false;
   /** Whether a key that this object has added identifies a machine. */
   hasMachineKey = false;
-  /** @internal The active series that store histograms. */
+  /** The active series that store histograms. */
   readonly histograms = new HistogramSeries();
   #keyLength = 0;
   /** By number. Undefined for a free number. */

@@ -3,8 +3,7 @@
  */
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { Schema } from '@ringwatch/metrics';
-import { decodePageSchema } from '@ringwatch/samples';
-import { HOUR_MS, hourStartMs, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { decodePageSchema, HOUR_MS, hourStartMs, ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import type { Bucket } from '../bucket/bucket.ts';
 import { createBlockName, type BlockInfo, type BlockPlan } from '../format/block-index.ts';
 import { BlockWriter } from '../format/block-writer.ts';

@@ -1,5 +1,5 @@
 /** Finds the series of a block that other blocks lack, in whole or in part. */
-import { unscaledCount } from '@ringwatch/metrics/internal';
+import { unscaledCount } from '@ringwatch/metrics';
 import { joinRows, toRollups } from '../format/rollup-rows.ts';
 import { columnOf, type BlockSeries, type Rows, type SeriesId, type ValueType } from '../format/series.ts';
 import type { BlockReader } from '../read/block-reader.ts';

@@ -1,6 +1,5 @@
 /** Reduces the frequent reports of a raw block to rollups of at most a minute. */
-import { isCounter } from '@ringwatch/metrics';
-import { addGaugeValue, rollupOfSample, roundSums, type Rollup } from '@ringwatch/metrics/internal';
+import { addGaugeValue, isCounter, rollupOfSample, roundSums, type Rollup } from '@ringwatch/metrics';
 import type { BlockInfo } from '../format/block-index.ts';
 import { MINUTE_MS } from '../format/minute-blocks.ts';
 import { fromRollups } from '../format/rollup-rows.ts';

@@ -1,7 +1,6 @@
 /** Reduces a raw series to its hourly aggregates. */
-import { isCounter, joinStats } from '@ringwatch/metrics';
-import { summariseValues } from '@ringwatch/metrics/internal';
-import { appendSamples, roundSums, type Rollup } from '@ringwatch/samples/internal';
+import { isCounter, joinStats, summariseValues } from '@ringwatch/metrics';
+import { appendSamples, roundSums, type Rollup } from '@ringwatch/samples';
 import { fromRollups, fromSummaries, toSampleSeries } from '../format/rollup-rows.ts';
 import { bisect, columnOf, REPORTS_KEY, type BlockSeries, type Rows } from '../format/series.ts';
 

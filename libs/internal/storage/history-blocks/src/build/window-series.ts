@@ -2,16 +2,17 @@
 import {
   decodeDay,
   encodeChunk,
+  isCanonicalSchema,
   openChunk,
   STATS,
   unpackReports,
+  upgradeReport,
+  upgradeSeriesKey,
   type Chunk,
   type Report,
   type Schema,
 } from '@ringwatch/metrics';
-import { isCanonicalSchema, upgradeReport, upgradeSeriesKey } from '@ringwatch/metrics/internal';
-import { describePage } from '@ringwatch/samples';
-import { ROLLUP_RETENTION_MS, RollupPage, VerifiedPage } from '@ringwatch/samples/internal';
+import { describePage, ROLLUP_RETENTION_MS, RollupPage, VerifiedPage } from '@ringwatch/samples';
 import { fromRollups, fromSummaries, joinRows } from '../format/rollup-rows.ts';
 import {
   compareByName,

@@ -1,6 +1,6 @@
 /** The blocks of one partition, for a query that reads them itself. */
-import type { BlockMark } from '@ringwatch/metrics/internal';
-import { hourStartMs } from '@ringwatch/samples/internal';
+import type { BlockMark } from '@ringwatch/metrics';
+import { hourStartMs } from '@ringwatch/samples';
 import type { BucketMap } from '../bucket/bucket-address.ts';
 import type { Resolution } from '../format/block-index.ts';
 import type { Tombstone } from '../read/tombstone.ts';

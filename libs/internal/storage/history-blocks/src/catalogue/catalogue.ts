@@ -1,5 +1,5 @@
 /** The catalogue lists the live blocks of one partition. A block counts only while it is listed. */
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import type { BlockInfo } from '../format/block-index.ts';
 import type { MinuteObject } from '../format/minute-blocks.ts';
 import { cutsHourOf, type ReadableBlock, type Tombstone } from '../read/tombstone.ts';

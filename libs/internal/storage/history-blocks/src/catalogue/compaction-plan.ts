@@ -1,5 +1,5 @@
 /** Chooses the next blocks of a partition to merge or to roll up. */
-import { DAY_MS, dayStartMs, HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { DAY_MS, dayStartMs, HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import type { BlockInfo } from '../format/block-index.ts';
 import { minutesOf } from '../format/minute-blocks.ts';
 import type { LiveBlock } from './catalogue.ts';

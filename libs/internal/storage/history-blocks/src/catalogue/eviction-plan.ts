@@ -1,5 +1,5 @@
 /** Chooses the next raw history that a full store gives up. */
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import type { LiveBlock } from './catalogue.ts';
 
 export interface Eviction {

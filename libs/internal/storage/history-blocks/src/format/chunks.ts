@@ -1,8 +1,8 @@
 /**
  * Encodes columns in chunks that can be decoded one by one. Hot path: scratch space is shared by all calls.
  */
-import { ByteWriter, writeColumn } from '@ringwatch/metrics/internal';
-import { readPart, type ChunkSlice, type PartRows } from '@ringwatch/top-k/internal';
+import { ByteWriter, writeColumn } from '@ringwatch/metrics';
+import { readPart, type ChunkSlice, type PartRows } from '@ringwatch/top-k';
 import type { Segment } from './block-index.ts';
 import { check, decodeDocument, encodeDocument, openPart, withChecksum } from './part.ts';
 import {

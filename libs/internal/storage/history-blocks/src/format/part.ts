@@ -1,7 +1,7 @@
 /** A part is the unit in which a block is read. Each part ends with its CRC-32. */
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
-import { ByteReader } from '@ringwatch/metrics/internal';
+import { ByteReader } from '@ringwatch/metrics';
 
 export const CHECKSUM_BYTES = 4;
 /** The text of one part of the index. */

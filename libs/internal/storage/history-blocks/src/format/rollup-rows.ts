@@ -1,8 +1,6 @@
 /** Converts between rows and the samples and rollups of `@ringwatch/samples`. */
-import { STATS } from '@ringwatch/metrics';
-import { unscaledCount } from '@ringwatch/metrics/internal';
-import type { SampleSeries } from '@ringwatch/samples';
-import { mergeRollups, type Rollup } from '@ringwatch/samples/internal';
+import { STATS, unscaledCount } from '@ringwatch/metrics';
+import { mergeRollups, type Rollup, type SampleSeries } from '@ringwatch/samples';
 import { columnOf, concatRows, sortRows, type BlockSeries, type Rows, type ValueType } from './series.ts';
 
 const VALUE_FIELDS = ['count', 'first', 'last', 'min', 'max', 'sum', 'falls', 'loss', 'dips'] as const;

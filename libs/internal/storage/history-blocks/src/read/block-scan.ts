@@ -4,8 +4,8 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { justAfter } from '@ringwatch/metrics';
-import { hourStartMs } from '@ringwatch/samples/internal';
-import type { Condensed } from '@ringwatch/top-k/internal';
+import { hourStartMs } from '@ringwatch/samples';
+import type { Condensed } from '@ringwatch/top-k';
 import type { BlockInfo, Segment } from '../format/block-index.ts';
 import { decodeClock, decodeValues, overlaps, type DecodedClock, type RowRange } from '../format/chunks.ts';
 import { decoding, lostBlock } from '../format/part.ts';

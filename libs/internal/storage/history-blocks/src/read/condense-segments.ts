@@ -1,5 +1,5 @@
 /** Condenses the segments of raw blocks and of minute blocks for one range function. Hot path. */
-import { allocateCells, readPart, type Condensed, type Condenser } from '@ringwatch/top-k/internal';
+import { allocateCells, readPart, type Condensed, type Condenser } from '@ringwatch/top-k';
 import type { Segment, SpanMs } from '../format/block-index.ts';
 import type { DecodedClock } from '../format/chunks.ts';
 import { hasChecksum, openPart } from '../format/part.ts';

@@ -1,6 +1,6 @@
 /** Chooses the hosts for which a minute block gives the same results as its raw block. */
 import { isCounter } from '@ringwatch/metrics';
-import { coversHost } from '@ringwatch/partition/internal/tombstones';
+import { coversHost } from '@ringwatch/partition';
 import type { SpanMs } from '../format/block-index.ts';
 import { MINUTE_MS, minuteBlockOf } from '../format/minute-blocks.ts';
 import type { RangeSeconds } from '../format/series.ts';

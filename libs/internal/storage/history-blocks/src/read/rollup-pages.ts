@@ -1,5 +1,4 @@
-import type { StoredPage } from '@ringwatch/samples';
-import { dayStartMs, RollupDay, type Rollup } from '@ringwatch/samples/internal';
+import { dayStartMs, RollupDay, type Rollup, type StoredPage } from '@ringwatch/samples';
 import { toRollups } from '../format/rollup-rows.ts';
 import type { BlockSeries } from '../format/series.ts';
 

@@ -1,12 +1,6 @@
 /** A tombstone hides rows of a block until the block is rewritten. */
-import {
-  coversHost,
-  coversKey,
-  widenToHours,
-  type SpanMs,
-  type Tombstone,
-} from '@ringwatch/partition/internal/tombstones';
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { coversHost, coversKey, widenToHours, type SpanMs, type Tombstone } from '@ringwatch/partition';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import type { BlockInfo } from '../format/block-index.ts';
 import type { WithMinutes } from '../format/minute-blocks.ts';
 import { msPerUnit, pickRows, REPORTS_KEY, type Rows, type SeriesId } from '../format/series.ts';

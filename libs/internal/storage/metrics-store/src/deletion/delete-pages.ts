@@ -1,6 +1,6 @@
 /** Rewrites the pages of a host's samples or rollups without the deleted series, one window at a time. */
 import { Fault } from '@ringwatch/kernel';
-import { maskPage, maskRollupPage, type Mask } from '@ringwatch/partition/internal/tombstones';
+import { maskPage, maskRollupPage, type Mask } from '@ringwatch/partition';
 import {
   decodePageDirectory,
   type CommitChanges,

@@ -1,7 +1,7 @@
 /** A step of a series deletion in the windows of the embedded store. It does not change history blocks. */
 import { Fault } from '@ringwatch/kernel';
 import { encodeColumns, encodeDay, type Schema } from '@ringwatch/metrics';
-import { maskHours, type Mask } from '@ringwatch/partition/internal/tombstones';
+import { maskHours, type Mask } from '@ringwatch/partition';
 import { chunkWindowStart, rollupPeriodStart } from '@ringwatch/redis-keyspace';
 import { lifeOf } from '../embedded/chunk-tree.ts';
 import type { EmbeddedPages } from '../embedded/embedded-pages.ts';

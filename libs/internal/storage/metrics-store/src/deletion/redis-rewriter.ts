@@ -1,7 +1,7 @@
 /** The fenced rewrites of one step of a series deletion, in one tier of Redis. */
 import { Fault } from '@ringwatch/kernel';
 import { encodeColumns, encodeJsonReport, type Report, type Schema } from '@ringwatch/metrics';
-import type { Mask } from '@ringwatch/partition/internal/tombstones';
+import type { Mask } from '@ringwatch/partition';
 import { isWrongType, redisFault, scriptCommand, type KeyedCommand } from '@ringwatch/redis-client';
 import { HOST_FIELDS, type LogPosition } from '@ringwatch/redis-keyspace';
 import {

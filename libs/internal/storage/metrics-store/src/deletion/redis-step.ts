@@ -1,6 +1,6 @@
 /** A step of a series deletion in Redis: in its raw reports, and in its packed history. */
 import { encodeDay, splitChunks, type Schema } from '@ringwatch/metrics';
-import { Mask, maskHours } from '@ringwatch/partition/internal/tombstones';
+import { Mask, maskHours } from '@ringwatch/partition';
 import { DEFAULT_RETENTION, lifetimeMsOf, rollupPeriodStart } from '@ringwatch/redis-keyspace';
 import { rewritePosition } from '@ringwatch/redis-keyspace/internal';
 import type { RedisPages } from '../redis/redis-pages.ts';

@@ -10,13 +10,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHash, type Schema } from '@ringwatch/metrics';
-import {
-  Mask,
-  maskChunk,
-  type MaskedChunk,
-  type SpanMs,
-  type Tombstone,
-} from '@ringwatch/partition/internal/tombstones';
+import { Mask, maskChunk, type MaskedChunk, type SpanMs, type Tombstone } from '@ringwatch/partition';
 import type { WriteOptions } from '../metrics-store.ts';
 
 export interface SeriesStep {

@@ -11,10 +11,8 @@
  * Tested by embedded-store.spec.ts and libs/internal/storage/metrics-store/src/metrics-store.spec.ts.
  */
 import { crc32 } from 'node:zlib';
-import type { Clock } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import { openChunk, type Schema } from '@ringwatch/metrics';
-import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
+import { wallMsOf, type Clock } from '@ringwatch/kernel';
+import { openChunk, type ChunkRange, type Schema, type StoredChunks } from '@ringwatch/metrics';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
 import type { WindowRef } from '@ringwatch/samples';
 import type { Database, RootDatabase } from 'lmdb';

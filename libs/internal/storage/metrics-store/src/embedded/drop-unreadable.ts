@@ -1,5 +1,4 @@
-import type { EncodedPage } from '@ringwatch/samples';
-import type { Draft, PageWindow } from '@ringwatch/samples/internal';
+import type { Draft, EncodedPage, PageWindow } from '@ringwatch/samples';
 import { lifeOf } from './chunk-tree.ts';
 import { describeValue, HistoryPieces, schemaLookup, type PieceKey } from './history-pieces.ts';
 import type { WindowTables } from './window-tables.ts';

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { readPage, type SampleSeries } from '@ringwatch/samples';
 import type { Key } from 'lmdb';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';

@@ -1,9 +1,9 @@
 /** The samples of the embedded store: a `PageStore` on a {@link PageTree}, and its background work. */
-import type { Clock } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
+import { wallMsOf, type Clock } from '@ringwatch/kernel';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
 import {
   PageStore,
+  RollupStore,
   type ChangeOutcome,
   type CommitChanges,
   type HostSeries,
@@ -11,7 +11,6 @@ import {
   type SampleCounts,
   type WindowChange,
 } from '@ringwatch/samples';
-import { RollupStore } from '@ringwatch/samples/internal';
 import type { WriteOptions } from '../metrics-store.ts';
 import { lifetimeOf, waitedMsOf } from '../packed-reports.ts';
 import { backgroundPauses, urgentPauses } from '../page-pauses.ts';

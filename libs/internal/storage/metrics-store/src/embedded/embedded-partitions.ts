@@ -1,7 +1,6 @@
 /** An embedded store seen as partitions, which a broker measures, copies and drops when replicas move. */
 import { statfs } from 'node:fs/promises';
-import { Fault, toFault } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import { alignedDelayMs, Fault, toFault } from '@ringwatch/kernel';
 import type { EmbeddedStore } from './embedded-store.ts';
 import type { StoreParts } from './store-parts.ts';
 import { holdExpiredSamples } from './eviction.ts';

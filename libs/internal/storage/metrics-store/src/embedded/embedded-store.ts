@@ -23,10 +23,15 @@
  * 5. Ended windows are merged in the background. Until then, reads visit all their chunks.
  * 6. Above the size limit the oldest windows are dropped, and query results report it (`keptSince`).
  */
-import { type Clock, Fault } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
-import type { MetricSelection, Report, Schema } from '@ringwatch/metrics';
-import { upgradeReport, type ChunkRange, type StoredChunks } from '@ringwatch/metrics/internal';
+import { alignedDelayMs, Fault, type Clock } from '@ringwatch/kernel';
+import {
+  upgradeReport,
+  type ChunkRange,
+  type MetricSelection,
+  type Report,
+  type Schema,
+  type StoredChunks,
+} from '@ringwatch/metrics';
 import { chunkWindowStart, DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
 import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
 import type { RootDatabase } from 'lmdb';
@@ -57,7 +62,7 @@ import {
   type Batch,
   type WriteCall,
 } from '../packed-reports.ts';
-import { packRawReports } from './legacy/raw-reports.ts';
+import { packRawReports } from './raw-reports.ts';
 import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
 import type { StoredSchemas } from './stored-schemas.ts';
 import { Summaries } from '../summaries/summaries.ts';
@@ -84,7 +89,6 @@ export class EmbeddedStore implements MetricsStore {
   readonly kind = 'embedded';
   /** See {@link EmbeddedStoreOptions.windowSeconds}. */
   readonly windowSeconds: number;
-  /** @internal */
   readonly parts: StoreParts;
   readonly #database: EmbeddedDatabase;
   readonly #tables: WindowTables;

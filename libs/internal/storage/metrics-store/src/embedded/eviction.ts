@@ -1,6 +1,5 @@
 /** Frees space in the embedded store: expired pages, and above its size limit the oldest chunks and pages. */
-import type { Clock } from '@ringwatch/kernel';
-import { GuardedClock, isPlausibleDate, wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
+import { GuardedClock, isPlausibleDate, wallMsOf, type Clock } from '@ringwatch/kernel';
 import type { RetentionState } from './retention-state.ts';
 import type { StoreParts } from './store-parts.ts';
 import type { WindowTables } from './window-tables.ts';

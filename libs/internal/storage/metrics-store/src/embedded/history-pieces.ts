@@ -17,9 +17,9 @@ import {
   decodePageSchema,
   describePage,
   expiryMsOf,
+  RollupPage,
   type EncodedPage,
 } from '@ringwatch/samples';
-import { RollupPage } from '@ringwatch/samples/internal';
 import { commonChunks, expirySecondsOf, PackedWindow } from '../packed-reports.ts';
 import type { PageTree } from './page-tree.ts';
 import type { WindowTables } from './window-tables.ts';

@@ -5,7 +5,7 @@
  *
  * Tested by libs/internal/storage/sealing/src/window-scrubber.spec.ts.
  */
-import { DAY_MS } from '@ringwatch/samples/internal';
+import { DAY_MS } from '@ringwatch/samples';
 import type { Database, Key } from 'lmdb';
 import { isIntactKey } from './chunk-tree.ts';
 import type { EmbeddedDatabase } from './embedded-database.ts';

@@ -1,7 +1,14 @@
 /** The report schemas of the embedded store, with an in-memory cache. */
 import { Fault } from '@ringwatch/kernel';
-import { chunkSchemaHashes, upgradeReport } from '@ringwatch/metrics/internal';
-import { columnsSchemaHash, decodeColumns, SchemaTable, type Report, type Schema } from '@ringwatch/metrics';
+import {
+  chunkSchemaHashes,
+  columnsSchemaHash,
+  decodeColumns,
+  SchemaTable,
+  upgradeReport,
+  type Report,
+  type Schema,
+} from '@ringwatch/metrics';
 import type { Database, RootDatabase } from 'lmdb';
 import { treeBytes } from './open-database.ts';
 

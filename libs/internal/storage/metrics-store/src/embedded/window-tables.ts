@@ -1,6 +1,6 @@
 /** The tables of an embedded store, with the transactions and fences that a write to them needs. */
 import type { Clock } from '@ringwatch/kernel';
-import { DAY_MS, type RollupStore } from '@ringwatch/samples/internal';
+import { DAY_MS, type RollupStore } from '@ringwatch/samples';
 import type { Database } from 'lmdb';
 import { ChunkTree } from './chunk-tree.ts';
 import type { EmbeddedDatabase, Root } from './embedded-database.ts';

@@ -7,20 +7,20 @@ import { assert, Fault, toFault, type Clock, type Logger } from '@ringwatch/kern
 import type { Report } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, packedTierOf } from '@ringwatch/partition';
 import { formatRedisUrl, parseRedisUrl, withCredentials, type ServerInfo } from '@ringwatch/redis-client';
-import type { RollupStore } from '@ringwatch/samples/internal';
+import type { RollupStore } from '@ringwatch/samples';
 import type { SeriesStep } from '../deletion/series-step.ts';
-import {
-  RedisHistory,
-  RedisStore,
-  type CodecName,
-  type MetricsStore,
-  type StoredHost,
-  type StoredRange,
-  type StoreIdentity,
-  type Summaries,
-  type WriteOptions,
-  type WriteOutcome,
-} from '../index.ts';
+import { RedisHistory } from '../redis/redis-history.ts';
+import { RedisStore } from '../redis/redis-store.ts';
+import type { CodecName } from '../redis/report-codec.ts';
+import type {
+  MetricsStore,
+  StoredHost,
+  StoredRange,
+  StoreIdentity,
+  WriteOptions,
+  WriteOutcome,
+} from '../metrics-store.ts';
+import type { Summaries } from '../summaries/summaries.ts';
 import type { KeySpaceWriters } from '../redis/key-space-writers.ts';
 import type { MoveDestination } from '../redis/move-destination.ts';
 import type { SettledWindows } from '../redis/settled-windows.ts';

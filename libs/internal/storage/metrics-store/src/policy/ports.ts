@@ -1,7 +1,8 @@
 /** The interfaces between the storage policy and the broker that uses it. */
-import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
+import type { ChunkRange, StoredChunks } from '@ringwatch/metrics';
 import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
-import type { CodecName, MetricsStore, WriteOptions } from '../index.ts';
+import type { CodecName } from '../redis/report-codec.ts';
+import type { MetricsStore, WriteOptions } from '../metrics-store.ts';
 
 /** A Redis deployment, as a configuration document describes it. */
 export interface RedisServers {

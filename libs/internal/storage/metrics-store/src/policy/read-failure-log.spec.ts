@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Semaphore } from '@ringwatch/kernel';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
-import { packedPlaceOf } from '@ringwatch/partition';
-import type { Target } from '@ringwatch/replica/internal';
+import { packedTierOf } from '@ringwatch/partition';
+import type { Target } from '@ringwatch/replica';
 import { expect, onTestFinished, test } from 'vitest';
 import { EmbeddedStore } from '../index.ts';
 import { FOR_A_DAY, scrapesOf, SetClock } from '../page-store.suite.ts';
@@ -52,7 +52,7 @@ test.for(Object.entries(READS))(
   'a failed read of the kind %s is logged and rethrown',
   async ([operation, read]) => {
     const { log, lines } = newLog();
-    const tier = packedPlaceOf('eu');
+    const tier = packedTierOf('eu');
     const error = { reason: 'storage_cluster_unknown' };
     await expect(read(log.observe(unconfiguredTarget(tier)))).rejects.toMatchObject(error);
     expect(lines).toMatchObject([{ level: 'warn', fields: { tier, operation, error } }]);

@@ -1,6 +1,6 @@
 /** Logs the failed reads of stores. A query turns such a failure into a gap, which only its client sees. */
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
-import type { SummaryStore, Target } from '@ringwatch/replica/internal';
+import type { SummaryStore, Target } from '@ringwatch/replica';
 
 /** Each storage tier logs at most one warning in this time, because an outage fails every query. */
 export const WARNING_INTERVAL_MS = 60_000;

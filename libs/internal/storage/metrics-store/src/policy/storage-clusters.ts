@@ -2,7 +2,7 @@
 import { Semaphore } from '@ringwatch/kernel';
 import { clusterOf, MAIN_CLUSTER } from '@ringwatch/partition';
 import type { ServerInfo } from '@ringwatch/redis-client';
-import type { MetricsStore } from '../index.ts';
+import type { MetricsStore } from '../metrics-store.ts';
 import { ConfiguredStore, type ConfiguredStoreOptions } from './configured-store.ts';
 
 /** Limit on concurrent writes to a Redis tier. With fewer, the broker and Redis wait for each other. */

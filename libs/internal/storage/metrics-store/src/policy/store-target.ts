@@ -1,13 +1,12 @@
 /** Adapts the embedded store and Redis to the storage target that one partition flushes to. */
 import { assert, Semaphore } from '@ringwatch/kernel';
-import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
-import type { FlushMark } from '@ringwatch/replica';
-import type { LocalMarks, SampleRollupStore, SharedMarks, Target } from '@ringwatch/replica/internal';
-import type { RollupStore } from '@ringwatch/samples/internal';
+import type { Tombstone } from '@ringwatch/partition';
+import type { FlushMark, LocalMarks, SampleRollupStore, SharedMarks, Target } from '@ringwatch/replica';
+import type { RollupStore } from '@ringwatch/samples';
 import { deleteEmbeddedSeries } from '../deletion/embedded-step.ts';
 import { MARKS } from '../embedded/partition-drops.ts';
 import type { PartitionFence } from '../embedded/partition-fences.ts';
-import { EmbeddedStore } from '../index.ts';
+import { EmbeddedStore } from '../embedded/embedded-store.ts';
 import type { MetricsStore } from '../metrics-store.ts';
 import { Summaries } from '../summaries/summaries.ts';
 import { ConfiguredStore } from './configured-store.ts';

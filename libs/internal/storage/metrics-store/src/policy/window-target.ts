@@ -1,6 +1,6 @@
 /** Builds the storage target of any store, with the write sizes and the retention of its tier. */
 import type { Semaphore } from '@ringwatch/kernel';
-import type { LocalMarks, SharedMarks, Target } from '@ringwatch/replica/internal';
+import type { LocalMarks, SharedMarks, Target } from '@ringwatch/replica';
 import type { MetricsStore } from '../metrics-store.ts';
 import type { RetentionSettings, WindowStore } from './ports.ts';
 

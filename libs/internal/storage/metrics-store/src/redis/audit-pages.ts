@@ -1,8 +1,7 @@
 /** Checks a window of pages for the audit. */
 import type { KeyedCommand } from '@ringwatch/redis-client';
 import { PAGE_FIELDS, type KeyRef, type Keyspace } from '@ringwatch/redis-keyspace';
-import { decodePageDirectory, decodePageSchema, readPage } from '@ringwatch/samples';
-import { RollupPage } from '@ringwatch/samples/internal';
+import { decodePageDirectory, decodePageSchema, readPage, RollupPage } from '@ringwatch/samples';
 
 /**
  * Whether every page in the window's directory is readable. A window that changes during the check passes.

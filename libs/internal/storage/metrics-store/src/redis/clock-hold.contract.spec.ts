@@ -1,7 +1,7 @@
 /** A broker whose clock is two years ahead writes real and future data to a Redis with a correct clock. */
-import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
+import { GuardedClock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';

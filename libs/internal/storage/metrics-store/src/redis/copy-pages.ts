@@ -1,7 +1,13 @@
 /** Copies a host's samples and their rollups from one Redis to another, as a part of `moveHost`. */
 import { Fault } from '@ringwatch/kernel';
-import { mergeSeries, readPage, type SampleSeries, type StoredPages } from '@ringwatch/samples';
-import { hourStartMs, pagesByDay } from '@ringwatch/samples/internal';
+import {
+  hourStartMs,
+  mergeSeries,
+  pagesByDay,
+  readPage,
+  type SampleSeries,
+  type StoredPages,
+} from '@ringwatch/samples';
 import type { MovedStore, MoveHostOptions } from './move-options.ts';
 import type { RedisHistory } from './redis-history.ts';
 

@@ -1,6 +1,6 @@
 /** Runs the stores as the user that docs/operations/redis.md creates, with its lines as printed. */
 import { readFileSync } from 'node:fs';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { RedisCheck } from '@ringwatch/redis-client';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import { describe, expect, onTestFinished, test } from 'vitest';

@@ -9,7 +9,7 @@ import type { Hours } from '@ringwatch/metrics';
 import { redisFault, scriptCommand, type KeyedCommand } from '@ringwatch/redis-client';
 import type { LogPosition } from '@ringwatch/redis-keyspace';
 import { COPY_ROLLUP, copyRollupCall } from '@ringwatch/redis-keyspace/internal';
-import { DAY_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { DAY_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { mergeRollups } from '../summaries/copy-rollups.ts';
 import type { SummaryWrite } from '../summaries/summary-values.ts';
 import { parsePrimaryFacts, type PrimaryFacts } from './destination-checks.ts';

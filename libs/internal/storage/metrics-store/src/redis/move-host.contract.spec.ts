@@ -1,9 +1,9 @@
 /** Moves hosts between two stores, which are two keyspaces on one server. */
 import { MetricSelection } from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { moveHost, RedisHistory, RedisStore, type MovedHost } from '../index.ts';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { reportOf } from '@ringwatch/metrics/internal';
 import { testServer } from '../../../../../../tools/services/index.mjs';
 
 const redis = testServer('redis');

@@ -3,7 +3,7 @@ import { RedisClient } from '@ringwatch/redis-client';
 import { chunkWindowStart, Keyspace } from '@ringwatch/redis-keyspace';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { testServer } from '../../../../../../tools/services/index.mjs';
 
 const server = testServer('redis');

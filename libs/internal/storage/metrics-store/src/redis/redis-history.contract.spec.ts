@@ -1,10 +1,10 @@
 /** The behaviour of packed history in Redis beyond the common store contract. */
-import { openChunk, splitChunks, toPlain } from '@ringwatch/metrics';
+import { openChunk, splitChunks, toPlain, type WindowCache } from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { RedisHistory, RedisLink, RedisStore, type WriteOptions } from '../index.ts';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { reportOf, type WindowCache } from '@ringwatch/metrics/internal';
 import { testServer } from '../../../../../../tools/services/index.mjs';
 
 const server = testServer('redis');

@@ -8,8 +8,14 @@
  * Tested by libs/internal/storage/metrics-store/src/metrics-store.contract.spec.ts.
  */
 import { Fault, SingleFlight } from '@ringwatch/kernel';
-import { justAfter, splitChunks, type MetricSelection, type Report } from '@ringwatch/metrics';
-import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
+import {
+  justAfter,
+  splitChunks,
+  type ChunkRange,
+  type MetricSelection,
+  type Report,
+  type StoredChunks,
+} from '@ringwatch/metrics';
 import { redisFault, scriptCommand } from '@ringwatch/redis-client';
 import {
   CHUNK_WINDOW_SECONDS,
@@ -21,8 +27,7 @@ import {
   REPORTS_PER_CALL_MAX,
   type LogPosition,
 } from '@ringwatch/redis-keyspace';
-import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
-import type { RollupStore } from '@ringwatch/samples/internal';
+import type { HostSeries, PageRange, RollupStore, SampleCounts, StoredPages } from '@ringwatch/samples';
 import { RedisRewriter } from '../deletion/redis-rewriter.ts';
 import { deletePackedSeries, type PackedTier } from '../deletion/redis-step.ts';
 import type { SeriesStep } from '../deletion/series-step.ts';
@@ -90,7 +95,6 @@ export class RedisHistory implements MetricsStore {
 
   /** Access to the encoded summaries and rollups. */
   readonly summaryValues: SummaryValues;
-  /** @internal */
   readonly lifetimes: StoredLifetimes;
 
   /** @param windowSeconds see {@link RedisHistoryOptions}. */

@@ -13,7 +13,7 @@ import {
 import { IS_FULL } from '../../../../../../tools/services/seeds.mjs';
 import { describeMetricsStore, FOR_A_MINUTE } from '../metrics-store.suite.ts';
 import { describePageStore, redisPageStore } from '../page-store.suite.ts';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 
 /** Writes must resume within this time after a primary is killed: three times the documented bound. */
 const FAILOVER_MS_MAX = 3 * 8_000;

@@ -1,8 +1,8 @@
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { RedisClient } from '@ringwatch/redis-client';
-import { DAY_MS, dayStartMs } from '@ringwatch/samples/internal';
+import { DAY_MS, dayStartMs } from '@ringwatch/samples';
 import { Redis } from 'ioredis';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { testServer } from '../../../../../../tools/services/index.mjs';

@@ -8,8 +8,7 @@
  *
  * Tested by redis-pages.contract.spec.ts.
  */
-import { Fault } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
+import { Fault, wallMsOf } from '@ringwatch/kernel';
 import { redisFault, scriptCommand } from '@ringwatch/redis-client';
 import {
   DEFAULT_RETENTION,
@@ -19,7 +18,11 @@ import {
   writePagesCall,
 } from '@ringwatch/redis-keyspace';
 import {
+  DAY_MS,
+  dayStartMs,
   PageStore,
+  ROLLUP_RETENTION_MS,
+  RollupStore,
   type ChangeOutcome,
   type CommitChanges,
   type HostSeries,
@@ -28,7 +31,6 @@ import {
   type WindowChange,
   type WindowRef,
 } from '@ringwatch/samples';
-import { DAY_MS, dayStartMs, ROLLUP_RETENTION_MS, RollupStore } from '@ringwatch/samples/internal';
 import type { WriteOptions } from '../metrics-store.ts';
 import { lifetimeOf } from '../packed-reports.ts';
 import { backgroundPauses, urgentPauses } from '../page-pauses.ts';

@@ -6,8 +6,7 @@
  * one counts.
  */
 import { createHash } from 'node:crypto';
-import { Fault, type Clock } from '@ringwatch/kernel';
-import { formatHostPort } from '@ringwatch/kernel/internal/address';
+import { Fault, formatHostPort, type Clock } from '@ringwatch/kernel';
 import {
   checkServerInfo,
   isWrongType,

@@ -7,8 +7,7 @@
  * the reports that need them.
  * 2. A key that holds a value of the wrong type affects only that key.
  */
-import { Fault, SingleFlight } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
+import { Fault, SingleFlight, wallMsOf } from '@ringwatch/kernel';
 import { sameReport, type Report } from '@ringwatch/metrics';
 import {
   redisFault,
@@ -74,9 +73,7 @@ interface HostGroup {
 
 export class RedisStore implements MetricsStore {
   readonly kind = 'redis';
-  /** @internal */
   readonly destination: MoveDestination;
-  /** @internal */
   readonly lifetimes: StoredLifetimes;
   readonly #link: RedisLink;
   readonly #hosts: RedisHosts;
@@ -106,7 +103,6 @@ export class RedisStore implements MetricsStore {
     return this.#link.readServers();
   }
 
-  /** @internal */
   readWriters(): Promise<KeySpaceWriters> {
     return readKeySpaceWriters(this.#link.client, this.#link.keys);
   }

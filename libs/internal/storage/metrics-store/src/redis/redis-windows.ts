@@ -9,8 +9,7 @@
  * Tested by libs/internal/storage/metrics-store/src/redis/redis-history.contract.spec.ts.
  */
 import { LRUCache } from 'lru-cache';
-import { Fault } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
+import { Fault, wallMsOf } from '@ringwatch/kernel';
 import { chunkSchemaHash, encodeColumns, splitChunks, type Report, type Schema } from '@ringwatch/metrics';
 import {
   isWrongType,

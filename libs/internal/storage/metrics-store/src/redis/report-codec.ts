@@ -6,14 +6,15 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import {
   columnsSchemaHash,
   decodeColumns,
-  LIMITS_CEILING,
   encodeColumns,
   encodeJsonReport,
   JsonReportDecoder,
+  LIMITS_CEILING,
+  upgradeMetrics,
+  upgradeReport,
   type PlainReport,
   type Report,
 } from '@ringwatch/metrics';
-import { upgradeMetrics, upgradeReport } from '@ringwatch/metrics/internal';
 import type { KeyedCommand } from '@ringwatch/redis-client';
 import type { StoredReport } from '@ringwatch/redis-keyspace';
 import type { RedisSchemas } from './redis-schemas.ts';

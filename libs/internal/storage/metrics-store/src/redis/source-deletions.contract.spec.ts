@@ -1,7 +1,7 @@
 /** Moves a host to a Redis that has a replica. */
 // @module-tag redis
 import { setTimeout as delay } from 'node:timers/promises';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import { askRedis, startRedis, type Server } from '../../../../../../tools/services/index.mjs';
 import { moveHost, RedisStore } from '../index.ts';

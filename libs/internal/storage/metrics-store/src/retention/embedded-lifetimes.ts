@@ -1,5 +1,5 @@
 /** The retention of the windows in the embedded store. It does not change history blocks. */
-import { declaredLifetime } from '@ringwatch/metrics/internal';
+import { declaredLifetime } from '@ringwatch/metrics';
 import { lifeOf } from '../embedded/chunk-tree.ts';
 import type { WindowTables } from '../embedded/window-tables.ts';
 import { listPageSpans, retainPages } from './page-lifetimes.ts';

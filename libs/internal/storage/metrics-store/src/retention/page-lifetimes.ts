@@ -1,14 +1,14 @@
 /** The retention of a host's pages of samples, in either store. */
 import { isDeepStrictEqual } from 'node:util';
-import { clampLifetime } from '@ringwatch/partition/internal';
+import { clampLifetime } from '@ringwatch/partition';
 import {
   decodePageDirectory,
+  withPageLifetime,
   type CommitChanges,
   type PageEntry,
   type PageStore,
   type WindowRef,
 } from '@ringwatch/samples';
-import { withPageLifetime } from '@ringwatch/samples/internal';
 import { unlessCorrupt, type LifetimeChange, type RetainedSpan } from './stored-lifetimes.ts';
 
 /** The directories that one request reads. */

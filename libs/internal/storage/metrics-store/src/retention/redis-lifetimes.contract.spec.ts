@@ -1,6 +1,6 @@
 /** The TTLs that an applied retention leaves, on a Redis of its own, because one test fills it. */
 import { packValues, schemaOf } from '@ringwatch/metrics';
-import { DAY_MS } from '@ringwatch/samples/internal';
+import { DAY_MS } from '@ringwatch/samples';
 import { Redis } from 'ioredis';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { startRedis, testServer, type Server } from '../../../../../../tools/services/index.mjs';

@@ -1,7 +1,6 @@
 /** The retention of packed history and of raw reports in Redis. Redis itself removes the expired keys. */
 import { Fault } from '@ringwatch/kernel';
-import { splitChunks } from '@ringwatch/metrics';
-import { declaredLifetime, LIFETIME_HEADER_BYTES } from '@ringwatch/metrics/internal';
+import { declaredLifetime, LIFETIME_HEADER_BYTES, splitChunks } from '@ringwatch/metrics';
 import { isWrongType, redisFault, scriptCommand, type KeyedCommand } from '@ringwatch/redis-client';
 import { REPORTS_PER_CALL_MAX } from '@ringwatch/redis-keyspace';
 import {

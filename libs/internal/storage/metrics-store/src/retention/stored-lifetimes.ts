@@ -3,8 +3,8 @@
  * if it is unchanged, so it may run beside writes, merges and deletions. A corrupt value keeps its retention.
  */
 import { Fault, toFault } from '@ringwatch/kernel';
-import { declaredLifetime, withChunkLifetime } from '@ringwatch/metrics/internal';
-import { clampLifetime, type RetentionBounds, type RetentionField } from '@ringwatch/partition/internal';
+import { declaredLifetime, withChunkLifetime } from '@ringwatch/metrics';
+import { clampLifetime, type RetentionBounds, type RetentionField } from '@ringwatch/partition';
 
 /** Data of one host with one retention. Times are Unix milliseconds. */
 export interface RetainedSpan {

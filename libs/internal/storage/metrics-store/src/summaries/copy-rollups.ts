@@ -1,7 +1,6 @@
 /** Copies hourly rollups between stores: they outlive the reports that they were computed from. */
 import { Fault } from '@ringwatch/kernel';
-import { decodeDay, encodeDay, hoursOf, type Hours, type Schema } from '@ringwatch/metrics';
-import { uniteHours } from '@ringwatch/metrics/internal';
+import { decodeDay, encodeDay, hoursOf, uniteHours, type Hours, type Schema } from '@ringwatch/metrics';
 import { DEFAULT_RETENTION, lifetimeMsOf, rollupPeriodStart } from '@ringwatch/redis-keyspace';
 import type { SummaryValues } from './summary-values.ts';
 

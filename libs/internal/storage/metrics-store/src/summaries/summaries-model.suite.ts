@@ -14,8 +14,8 @@ import {
   type Report,
   type Summary,
 } from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { Summaries, type MetricsStore, type SummariesOptions, type SummaryValues } from '../index.ts';
-import { reportOf } from '@ringwatch/metrics/internal';
 
 const WINDOW_SECONDS = 1_200;
 const HOURS = 2;

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { MetricSelection } from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { EmbeddedStore, RedisHistory, type MetricsStore, type Summaries } from '../index.ts';
 import { Keyspace, type KeyProfile } from '@ringwatch/redis-keyspace';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { reportOf } from '@ringwatch/metrics/internal';
 import { testServer } from '../../../../../../tools/services/index.mjs';
 import { checkSummaries } from './summaries-model.suite.ts';
 

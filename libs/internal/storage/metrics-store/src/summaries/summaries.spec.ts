@@ -1,11 +1,11 @@
 import type { Clock } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { MetricSelection } from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/fake';
 import { MemoryStore, Summaries, type SummaryWrite } from '../index.ts';
 import { describe, expect, test } from 'vitest';
 import { seedCount } from '../../../../../../tools/services/seeds.mjs';
 import { MemorySummaryValues } from './memory-summary-values.suite.ts';
-import { reportOf } from '@ringwatch/metrics/internal';
 import { checkSummaries } from './summaries-model.suite.ts';
 
 const SEEDS = seedCount('SUMMARY_SEEDS', { quick: 10, full: 100 });

@@ -1,10 +1,6 @@
 /** The condition under which a leader proposes a series deletion. */
 import { Fault } from '@ringwatch/kernel';
-import {
-  SERIES_DELETIONS_MAX,
-  type DeleteSeries,
-  type SeriesDeletions,
-} from '@ringwatch/partition/internal/tombstones';
+import { SERIES_DELETIONS_MAX, type DeleteSeries, type SeriesDeletions } from '@ringwatch/partition';
 
 const RETRY_AFTER_MS = 60_000;
 

@@ -1,5 +1,4 @@
-import type { PartitionState } from '@ringwatch/partition';
-import { coversHost, coversKey, coversSpan } from '@ringwatch/partition/internal/tombstones';
+import { coversHost, coversKey, coversSpan, type PartitionState } from '@ringwatch/partition';
 
 /** A marker hides only the samples within PromQL's default lookback. */
 const LOOKBACK_MS = 300_000;

@@ -1,8 +1,16 @@
 /** Removes deleted series from the data of log entries. Every reader of the retained log uses it. */
 import { Block, encodeBlock, type Report } from '@ringwatch/metrics';
-import { ReportStatus, type HostRecord, type PartitionState } from '@ringwatch/partition';
-import { gatherSeries, type SampleGroup, type SeriesTable } from '@ringwatch/partition/internal';
-import { dataIndexOf, Mask, type SeriesDeletions } from '@ringwatch/partition/internal/tombstones';
+import {
+  dataIndexOf,
+  gatherSeries,
+  Mask,
+  ReportStatus,
+  type HostRecord,
+  type PartitionState,
+  type SampleGroup,
+  type SeriesDeletions,
+  type SeriesTable,
+} from '@ringwatch/partition';
 import { mergeSeries, type SampleSeries } from '@ringwatch/samples';
 import { reportsOf, type RetainedEntry } from '../log/retained-log.ts';
 

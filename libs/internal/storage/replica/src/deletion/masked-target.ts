@@ -6,8 +6,16 @@
  * receives the pending tombstones with their view.
  */
 import { Fault } from '@ringwatch/kernel';
-import { chunkSchemaHash, justAfter, MetricSelection, type Report, type Schema } from '@ringwatch/metrics';
-import { chunkSchemaHashes, type ChunkRange, type StoredChunks } from '@ringwatch/metrics/internal';
+import {
+  chunkSchemaHash,
+  chunkSchemaHashes,
+  justAfter,
+  MetricSelection,
+  type ChunkRange,
+  type Report,
+  type Schema,
+  type StoredChunks,
+} from '@ringwatch/metrics';
 import {
   coversSpan,
   Mask,
@@ -21,9 +29,8 @@ import {
   type SeriesOrigin,
   type SpanMs,
   type Tombstone,
-} from '@ringwatch/partition/internal/tombstones';
-import type { PageRange, StoredPage, StoredPages } from '@ringwatch/samples';
-import { HOUR_MS } from '@ringwatch/samples/internal';
+} from '@ringwatch/partition';
+import { HOUR_MS, type PageRange, type StoredPage, type StoredPages } from '@ringwatch/samples';
 import { HOUR_SECONDS, type StoredRange } from '../ports.ts';
 import type { HistoryTarget, SummaryStore, SampleRollupStore } from '../target.ts';
 

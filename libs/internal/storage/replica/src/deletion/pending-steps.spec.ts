@@ -1,7 +1,6 @@
 import { toPlain } from '@ringwatch/metrics';
-import { reportOf } from '@ringwatch/metrics/internal';
-import { ReportStatus } from '@ringwatch/partition';
-import type { KeySelectors } from '@ringwatch/partition/internal/tombstones';
+import { reportOf } from '@ringwatch/metrics/fake';
+import { ReportStatus, type KeySelectors } from '@ringwatch/partition';
 import { expect, onTestFinished, test } from 'vitest';
 import { PartitionBench } from '../fake-partition.ts';
 import { FakeTarget } from '../fake-target.ts';

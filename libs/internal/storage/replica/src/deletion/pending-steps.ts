@@ -5,7 +5,7 @@
  * after the step. That copy outranks the log's, and looks like an earlier report whose values were deleted.
  */
 import type { Report } from '@ringwatch/metrics';
-import { Mask, type SeriesDeletions } from '@ringwatch/partition/internal/tombstones';
+import { Mask, type SeriesDeletions } from '@ringwatch/partition';
 import { appliedIndexOf } from '../ports.ts';
 import type { Missing } from '../read/missing.ts';
 import type { History } from '../target.ts';

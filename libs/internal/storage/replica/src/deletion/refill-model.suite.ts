@@ -2,8 +2,7 @@
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf, toPlain, type Report } from '@ringwatch/metrics';
-import { readEntry } from '@ringwatch/partition';
-import { Mask, type Tombstone } from '@ringwatch/partition/internal/tombstones';
+import { Mask, readEntry, type Tombstone } from '@ringwatch/partition';
 import { loadReport } from '../fake.ts';
 import { PartitionBench } from '../fake-partition.ts';
 import { refillReports } from './refill-reports.ts';

@@ -10,10 +10,15 @@
  * Tested by refill-reports.spec.ts and the simulation in libs/internal/testing/src/replica-simulation.
  */
 import { Fault } from '@ringwatch/kernel';
-import { encodeBlock, toPlain, type Report } from '@ringwatch/metrics';
-import { fillReport, isRetentionGap } from '@ringwatch/metrics/internal';
-import { controlEntry, latestOf } from '@ringwatch/partition';
-import { refillEntry, toInstant, touchesSpan, type SpanMs } from '@ringwatch/partition/internal/tombstones';
+import { encodeBlock, fillReport, isRetentionGap, toPlain, type Report } from '@ringwatch/metrics';
+import {
+  controlEntry,
+  latestOf,
+  refillEntry,
+  toInstant,
+  touchesSpan,
+  type SpanMs,
+} from '@ringwatch/partition';
 import { FILL_MAX } from '../log/admission.ts';
 import type { ReplicaLog } from '../ports.ts';
 import type { Missing } from '../read/missing.ts';

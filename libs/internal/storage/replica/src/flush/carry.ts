@@ -15,9 +15,7 @@
  * libs/internal/testing/src/replica-simulation.
  */
 import type { Selection } from '@ringwatch/metrics';
-import type { PartitionState } from '@ringwatch/partition';
-import { fingerprintOf, type SampleGroup } from '@ringwatch/partition/internal';
-import { dataIndexOf } from '@ringwatch/partition/internal/tombstones';
+import { dataIndexOf, fingerprintOf, type PartitionState, type SampleGroup } from '@ringwatch/partition';
 import { splitByDeletions, type DeletionState } from '../deletion/mask-log.ts';
 import { acceptedGroups } from '../log/sample-index.ts';
 import type { FlushMark } from '../ports.ts';

@@ -1,7 +1,6 @@
 /** Passes a replica's writes and deletions to the planners of its summaries and rollups. */
 import type { Report } from '@ringwatch/metrics';
-import type { HostRecord } from '@ringwatch/partition';
-import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
+import type { HostRecord, Tombstone } from '@ringwatch/partition';
 import { RollupMaker } from './rollup-maker.ts';
 import type { HistoryTarget } from '../target.ts';
 import type { ReplicaOptions } from '../replica-options.ts';

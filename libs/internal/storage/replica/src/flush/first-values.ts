@@ -4,16 +4,15 @@
  */
 import { Fault, TimeSlices, type Clock } from '@ringwatch/kernel';
 import { justAfter, type Report } from '@ringwatch/metrics';
-import type { PartitionState } from '@ringwatch/partition';
-import type { PartitionSwitch } from '@ringwatch/partition/internal';
+import type { PartitionState, PartitionSwitch } from '@ringwatch/partition';
 import {
+  firstAfter,
   readPage,
   type HostSeries,
   type SampleSeries,
   type StoredPage,
   type StoredPages,
 } from '@ringwatch/samples';
-import { firstAfter } from '@ringwatch/samples/internal';
 import { isReadable } from '../read/history-check.ts';
 import type { HistoryTarget, Target } from '../target.ts';
 import type { Targets } from './targets.ts';

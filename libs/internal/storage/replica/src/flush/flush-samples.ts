@@ -1,7 +1,6 @@
 /** Writes the samples of log entries to a target, as one column per series. */
 import type { TimeSlices } from '@ringwatch/kernel';
-import type { HostRecord } from '@ringwatch/partition';
-import { dataIndexOf } from '@ringwatch/partition/internal/tombstones';
+import { dataIndexOf, type HostRecord } from '@ringwatch/partition';
 import type { HostSeries } from '@ringwatch/samples';
 import { gatherUndeleted, type LoggedGroup } from '../deletion/mask-log.ts';
 import { gone, type RetainedEntry } from '../log/retained-log.ts';

@@ -1,8 +1,7 @@
 /** The dependencies of a flusher. */
 import type { Clock, Logger, Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
-import type { HostRecord, PartitionState } from '@ringwatch/partition';
-import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
+import type { HostRecord, PartitionState, Tombstone } from '@ringwatch/partition';
 import type { DeletionState } from '../deletion/mask-log.ts';
 import type { FormerRetention } from './accepted-retention.ts';
 import type { OwnReports } from './carry.ts';

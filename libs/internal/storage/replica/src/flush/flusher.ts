@@ -12,8 +12,7 @@
  *
  * Tested by the simulation in libs/internal/testing/src/replica-simulation.
  */
-import { assert, backoffMs, Fault, sleep, toFault } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import { alignedDelayMs, assert, backoffMs, Fault, sleep, toFault } from '@ringwatch/kernel';
 import { NEVER_REACHED } from './carry.ts';
 import { FlushProgress } from './flush-progress.ts';
 import type { FlusherOptions } from './flusher-options.ts';

@@ -6,7 +6,7 @@
  * 2. Reports that are in neither are lost, and the mark records the gap.
  * 3. The target receives every deletion after its position, including deletions that were trimmed.
  */
-import { SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
+import { SKEW_MS_MAX } from '@ringwatch/kernel';
 import { LIMITS_CEILING } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import type { FlushMark } from '../ports.ts';

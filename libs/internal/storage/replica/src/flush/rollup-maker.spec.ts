@@ -1,6 +1,5 @@
 import { Fault } from '@ringwatch/kernel';
-import { MemoryPages, SampleBatch } from '@ringwatch/samples';
-import { DAY_MS, HOUR_MS, hourStartMs, RollupPage } from '@ringwatch/samples/internal';
+import { DAY_MS, HOUR_MS, hourStartMs, MemoryPages, RollupPage, SampleBatch } from '@ringwatch/samples';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { PartitionBench } from '../fake-partition.ts';
 import { toSampleStore } from '../fake-target.ts';

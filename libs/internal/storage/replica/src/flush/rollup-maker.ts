@@ -9,7 +9,7 @@
  */
 import { TimeSlices, type Clock, type Logger } from '@ringwatch/kernel';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
-import { HOUR_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { HOUR_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { logNameOf } from '../ports.ts';
 import { isReadable } from '../read/history-check.ts';
 import type { History, HistoryTarget, SampleRollupStore } from '../target.ts';

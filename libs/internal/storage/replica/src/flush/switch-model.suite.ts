@@ -7,12 +7,12 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { Block, encodeBlock, toPlain } from '@ringwatch/metrics';
 import {
   controlEntry,
+  Mask,
   PartitionState,
   SnapshotReader,
   writeSnapshot,
   type PartitionSettings,
 } from '@ringwatch/partition';
-import { Mask } from '@ringwatch/partition/internal/tombstones';
 import { HostSamples, MemoryPages, readPage, type SampleSeries } from '@ringwatch/samples';
 import { loadReport, MemoryTarget } from '../fake.ts';
 import { EntryCache } from '../log/entry-cache.ts';

@@ -8,8 +8,7 @@
  * 4. A vacant target has no history to lose, so another store can take its place.
  */
 import type { FlusherOptions } from './flusher-options.ts';
-import type { StoreIdentity } from '@ringwatch/partition';
-import { UNBOUND_IDENTITY } from '@ringwatch/partition/internal';
+import { UNBOUND_IDENTITY, type StoreIdentity } from '@ringwatch/partition';
 import type { FlushMark } from '../ports.ts';
 import { lossOf, resumptionOf } from './resumption.ts';
 import type { WriteFence } from './write-fence.ts';

@@ -1,8 +1,7 @@
 /** The dependencies of a partition's storage targets. */
 import type { Clock, Logger, Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
-import type { HostRecord, PartitionState, Watermark } from '@ringwatch/partition';
-import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
+import type { HostRecord, PartitionState, Tombstone, Watermark } from '@ringwatch/partition';
 import type { RetainedLog } from '../log/retained-log.ts';
 import type { FormerRetention } from './accepted-retention.ts';
 import type { CarrierOptions } from './carry.ts';

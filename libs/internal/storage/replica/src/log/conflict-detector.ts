@@ -3,7 +3,7 @@
  * all senders, and is not replicated. Hot path: it keeps 16 bytes per series, and looks up no known key.
  */
 import type { PartitionState } from '@ringwatch/partition';
-import { findCut } from '@ringwatch/samples/internal';
+import { findCut } from '@ringwatch/samples';
 import type { TalliedSlice } from './sample-submissions.ts';
 
 export type OnConflict = (key: string, timeMs: number) => void;

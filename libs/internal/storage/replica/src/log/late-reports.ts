@@ -2,8 +2,14 @@
  * Indexes the late reports in the retained log. The partition's own index omits them, because only the store
  * knows whether an earlier report has the same key. They are still needed if the store loses them.
  */
-import { recordFingerprint, Timeline, ReportStatus, type ReportLocation } from '@ringwatch/partition';
-import { Mask, type Tombstone } from '@ringwatch/partition/internal/tombstones';
+import {
+  Mask,
+  recordFingerprint,
+  ReportStatus,
+  Timeline,
+  type ReportLocation,
+  type Tombstone,
+} from '@ringwatch/partition';
 import { blockIn, type RetainedEntry } from './retained-log.ts';
 
 export class LateReports {
@@ -41,11 +47,6 @@ export class LateReports {
     lastIndex: number,
   ): ReportLocation[] {
     return this.#byHost.get(hostId)?.range(start, end, limit, lastIndex) ?? [];
-  }
-
-  /** @deprecated Use {@link locationsOf}. */
-  placesOf(hostId: string, start: number, end: number, limit: number, lastIndex: number): ReportLocation[] {
-    return this.locationsOf(hostId, start, end, limit, lastIndex);
   }
 
   /** Drops the reports before `firstIndex`, the first retained index. */

@@ -13,8 +13,7 @@
  *
  * Tested by leader-clock.spec.ts.
  */
-import type { Clock } from '@ringwatch/kernel';
-import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
+import { isFromFuture, SKEW_MS_MAX, type Clock } from '@ringwatch/kernel';
 import { CorrectionVote } from './correction-vote.ts';
 
 /** An offset from the wall clock up to this size is slewed away. A larger one is a jump. */

@@ -8,13 +8,13 @@
 import { assert, Fault } from '@ringwatch/kernel';
 import {
   gatherBlock,
+  readSharedLabels,
   type Block,
   type KnowsSchema,
   type Report,
   type Schema,
   type Selection,
 } from '@ringwatch/metrics';
-import { readSharedLabels } from '@ringwatch/metrics/internal';
 import {
   DeleteStatus,
   readEntry,
@@ -266,6 +266,3 @@ export function deletedHosts({ entry, statuses }: AppliedEntry): string[] {
   if (entry.kind !== 'forget') return [];
   return entry.body.hostIds.filter((_, i) => statuses[i] !== DeleteStatus.kept);
 }
-
-/** @deprecated Use {@link deletedHosts}. */
-export const forgottenHosts = deletedHosts;

@@ -2,8 +2,13 @@
  * Locates each host's samples in the retained log, so that a query reads only the entries that it needs. The
  * index is not replicated: it is rebuilt as the retained log is applied.
  */
-import { ReportStatus, type AppliedEntry, type HostRecord, type PartitionState } from '@ringwatch/partition';
-import type { SampleGroup } from '@ringwatch/partition/internal';
+import {
+  ReportStatus,
+  type AppliedEntry,
+  type HostRecord,
+  type PartitionState,
+  type SampleGroup,
+} from '@ringwatch/partition';
 
 /** The position of a group of samples: the index of its entry, and its byte offset in the block. */
 export interface GroupLocation {

@@ -8,12 +8,16 @@
  * 4. The staleness marker of a deleted series counts as accepted, and is not stored.
  * 5. All cells of a histogram sample are in one group, or in none.
  */
-import { Fault } from '@ringwatch/kernel';
-import { UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
-import { QUOTA_RETRY_MS, ReportStatus, statusFault, type PartitionState } from '@ringwatch/partition';
-import { SampleEntryWriter, type SampleGroup } from '@ringwatch/partition/internal';
-import type { MetricMetadata } from '@ringwatch/samples';
-import { copyCells, findCut, listHistograms, type CellRange } from '@ringwatch/samples/internal';
+import { Fault, UNKNOWN_CLIENT } from '@ringwatch/kernel';
+import {
+  QUOTA_RETRY_MS,
+  ReportStatus,
+  SampleEntryWriter,
+  statusFault,
+  type PartitionState,
+  type SampleGroup,
+} from '@ringwatch/partition';
+import { copyCells, findCut, listHistograms, type CellRange, type MetricMetadata } from '@ringwatch/samples';
 import { isLoneMarker } from '../deletion/lone-marker.ts';
 import type { ReplicaLog } from '../ports.ts';
 import type { SeriesBudget } from '../quota/series-budget.ts';

@@ -7,9 +7,8 @@
  * 3. The queue is bounded. Writes beyond the limit are refused immediately.
  */
 import { Fault } from '@ringwatch/kernel';
-import type { SampleSlice } from '@ringwatch/partition/internal';
-import type { HostSamples, MetricMetadata } from '@ringwatch/samples';
-import { findCut } from '@ringwatch/samples/internal';
+import type { SampleSlice } from '@ringwatch/partition';
+import { findCut, type HostSamples, type MetricMetadata } from '@ringwatch/samples';
 import { GroupCommit } from './group-commit.ts';
 
 export interface SampleWrite {
@@ -21,7 +20,7 @@ export interface SampleWrite {
   /** The client to whose share the new series count. */
   readonly sender?: string | undefined;
   /**
-   * @internal True if the hosts have only whole samples of a `HistogramWriter`. The leader then admits all
+   * True if the hosts have only whole samples of a `HistogramWriter`. The leader then admits all
    * cells of a sample or none, and `accepted` counts samples.
    */
   readonly areHistograms?: boolean | undefined;

@@ -8,11 +8,9 @@
  *    series are freed when they leave the retained log, and histograms then return as far as they fit.
  * 4. Until then, the memory exceeds the budget. Histograms may therefore take only a part of it.
  */
-import { Fault } from '@ringwatch/kernel';
-import { RESERVE_FRACTION } from '@ringwatch/kernel/internal/shares';
+import { Fault, RESERVE_FRACTION } from '@ringwatch/kernel';
 import type { PartitionState } from '@ringwatch/partition';
-import type { HostSamples } from '@ringwatch/samples';
-import type { CellRange } from '@ringwatch/samples/internal';
+import type { CellRange, HostSamples } from '@ringwatch/samples';
 import { estimateSeriesBytes, type SeriesBudget } from './series-budget.ts';
 import { cannotAdd, explainLimit, KEYS_LENGTH_MAX, type SeriesLimits } from './series-limits.ts';
 import { HISTOGRAMS, type SeriesOwners } from './series-owners.ts';

@@ -5,10 +5,8 @@
  * An admission counts at once, so concurrent requests cannot exceed a limit together. A periodic scan of the
  * hosts corrects the estimate for failed proposals, deletions, silence and the admissions of other brokers.
  */
-import type { Clock } from '@ringwatch/kernel';
-import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
-import type { HostRecord, PartitionState } from '@ringwatch/partition';
-import type { HostKind } from '@ringwatch/partition/internal';
+import { Holdings, Shares, type Clock } from '@ringwatch/kernel';
+import type { HostKind, HostRecord, PartitionState } from '@ringwatch/partition';
 
 export type HostState = Pick<
   PartitionState,

@@ -2,9 +2,9 @@
  * Divides the series limit of a full host among its scrape targets and its metrics. They often have the same
  * sender, so a share per sender would not protect them from each other.
  */
-import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
+import { Holdings, Shares } from '@ringwatch/kernel';
 import { metricName } from '@ringwatch/metrics';
-import { labelLookupOf } from '@ringwatch/samples/internal';
+import { labelLookupOf } from '@ringwatch/samples';
 
 export class HostShares {
   readonly #targets: Shares;

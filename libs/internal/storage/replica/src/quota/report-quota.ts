@@ -1,9 +1,7 @@
 /** Admits the new hosts and schemas of a request with reports, as series-quota.ts admits imported series. */
-import { Fault } from '@ringwatch/kernel';
-import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
+import { Fault, Holdings, Shares } from '@ringwatch/kernel';
 import { keyBytesOf, type Schema } from '@ringwatch/metrics';
-import { ReportStatus, statusFault } from '@ringwatch/partition';
-import { SCHEMAS_BYTES_MAX, SCHEMAS_MAX } from '@ringwatch/partition/internal';
+import { ReportStatus, SCHEMAS_BYTES_MAX, SCHEMAS_MAX, statusFault } from '@ringwatch/partition';
 import type { HostAdmission, HostState } from './host-owners.ts';
 import type { SchemaOwners, SchemaState } from './schema-owners.ts';
 import { estimateSchemaBytes, explainBudget, type SeriesBudget } from './series-budget.ts';

@@ -1,5 +1,5 @@
 /** Attributes the active report schemas that this broker admitted to a partition to their first senders. */
-import { Holdings } from '@ringwatch/kernel/internal/shares';
+import { Holdings } from '@ringwatch/kernel';
 import type { PartitionState } from '@ringwatch/partition';
 
 export type SchemaState = Pick<PartitionState, 'schemas' | 'firstIndex'>;

@@ -7,8 +7,7 @@
  *
  * The shares of senders ignore the series of histograms, which histogram-quota.ts admits.
  */
-import type { Clock } from '@ringwatch/kernel';
-import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
+import { Holdings, Shares, type Clock } from '@ringwatch/kernel';
 import type { PartitionState } from '@ringwatch/partition';
 import { HostOwners, type HostState } from './host-owners.ts';
 import { SchemaOwners, type SchemaState } from './schema-owners.ts';

@@ -5,10 +5,9 @@
  * A new series counts from the moment it is proposed, so concurrent entries cannot exceed a limit together.
  * The series of histograms count for no sender, so that they do not reduce a sender's share of floats.
  */
-import { Holdings } from '@ringwatch/kernel/internal/shares';
-import type { PartitionState } from '@ringwatch/partition';
-import type { SampleSlice, SeriesTable } from '@ringwatch/partition/internal';
-import { HistogramSeries, isPartKey } from '@ringwatch/samples/internal';
+import { Holdings } from '@ringwatch/kernel';
+import type { PartitionState, SampleSlice, SeriesTable } from '@ringwatch/partition';
+import { HistogramSeries, isPartKey } from '@ringwatch/samples';
 
 export type SeriesState = Pick<PartitionState, 'series' | 'hosts'>;
 

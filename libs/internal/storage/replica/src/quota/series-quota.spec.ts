@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, Holdings, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { Holdings, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { HostSamples } from '@ringwatch/samples';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { PartitionBench } from '../fake-partition.ts';

@@ -2,11 +2,9 @@
  * Admits new series on the leader, before they are proposed. Each limit has a reserve for the senders that
  * did not fill it. Samples of active series are never refused. The series of histograms do not count here.
  */
-import { Fault } from '@ringwatch/kernel';
-import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
-import type { PartitionState } from '@ringwatch/partition';
-import { isMachineKey, KEY_BYTES_MAX, type SampleSlice } from '@ringwatch/partition/internal';
-import { isPartKey, selectFloatKeys } from '@ringwatch/samples/internal';
+import { Fault, Holdings, Shares } from '@ringwatch/kernel';
+import { isMachineKey, KEY_BYTES_MAX, type PartitionState, type SampleSlice } from '@ringwatch/partition';
+import { isPartKey, selectFloatKeys } from '@ringwatch/samples';
 import { HistogramQuota } from './histogram-quota.ts';
 import type { HostAdmission } from './host-owners.ts';
 import { HostShares } from './host-shares.ts';

@@ -11,9 +11,15 @@
  * 6. A reader gets an event at least every IDLE_MS, however many entries without events are applied.
  * 7. A reader with a selection gets imported samples instead of reports, and its resets have no reports.
  */
-import { Fault, isSystemHost, sleep, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
-import { isFromFuture } from '@ringwatch/kernel/internal/future';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import {
+  alignedDelayMs,
+  Fault,
+  isFromFuture,
+  isSystemHost,
+  sleep,
+  SYSTEM_HOST_PREFIX,
+  type Clock,
+} from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { latestOf, ReportStatus, type PartitionState } from '@ringwatch/partition';
 import { maskReportsEntry } from '../deletion/mask-log.ts';

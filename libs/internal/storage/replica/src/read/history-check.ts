@@ -1,6 +1,6 @@
 /** Decides whether a store's response can be trusted to be complete. Every read of a history uses it. */
 import { toFault } from '@ringwatch/kernel';
-import type { GapCause } from '@ringwatch/metrics/internal';
+import type { GapCause } from '@ringwatch/metrics';
 import type { PartitionState, StoreIdentity } from '@ringwatch/partition';
 import { causeOfFailure, evictedGap, type Missing } from './missing.ts';
 import type { StoredRange } from '../ports.ts';

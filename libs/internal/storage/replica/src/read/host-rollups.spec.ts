@@ -1,5 +1,12 @@
-import { packValues, schemaOf, summaryOf, type Hours, type Summary } from '@ringwatch/metrics';
-import { decodeRollupRecord, encodeRollupRecord } from '@ringwatch/metrics/internal';
+import {
+  decodeRollupRecord,
+  encodeRollupRecord,
+  packValues,
+  schemaOf,
+  summaryOf,
+  type Hours,
+  type Summary,
+} from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { loadReport } from '../fake.ts';
 import { HostRollups } from './host-rollups.ts';

@@ -5,14 +5,14 @@
  * Tested by host-rollups.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
-import type { Hours } from '@ringwatch/metrics';
 import {
   decodeRollupRecord,
   encodeRollupRecord,
   uniteHours,
+  type Hours,
   type RollupRecord,
-} from '@ringwatch/metrics/internal';
-import { isPageRecord, pageOfRecord, pagesByDay } from '@ringwatch/samples/internal';
+} from '@ringwatch/metrics';
+import { isPageRecord, pageOfRecord, pagesByDay } from '@ringwatch/samples';
 import { HOUR_SECONDS } from '../ports.ts';
 import { exportRollupPages } from './rollup-export.ts';
 import type { History } from '../target.ts';

@@ -3,8 +3,7 @@
  *
  * Tested by hour-query.spec.ts.
  */
-import type { MetricSelection, SummarisedHour } from '@ringwatch/metrics';
-import type { BlockHint } from '@ringwatch/metrics/internal';
+import type { BlockHint, MetricSelection, SummarisedHour } from '@ringwatch/metrics';
 import type { LoggedSpans } from '../log/logged-spans.ts';
 import type { History } from '../target.ts';
 

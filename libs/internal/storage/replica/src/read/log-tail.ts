@@ -3,8 +3,7 @@
  * the entries, because an entry that is not cached has to be read back from disk.
  */
 import { Block, encodeBlock, justAfter, type Schema } from '@ringwatch/metrics';
-import type { HostRecord, ReportLocation } from '@ringwatch/partition';
-import type { Mask } from '@ringwatch/partition/internal/tombstones';
+import type { HostRecord, Mask, ReportLocation } from '@ringwatch/partition';
 import { ReportMasks } from '../deletion/mask-log.ts';
 import { gapOfLateReport, pendingSteps } from '../deletion/pending-steps.ts';
 import { blockIn, type RetainedEntry } from '../log/retained-log.ts';

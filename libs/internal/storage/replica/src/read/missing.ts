@@ -1,5 +1,5 @@
 import type { Fault } from '@ringwatch/kernel';
-import { causeOfGap, type GapCause } from '@ringwatch/metrics/internal';
+import { causeOfGap, type GapCause } from '@ringwatch/metrics';
 
 /** A gap in a response: `what` is missing from `from` to `to` (Unix seconds; absent means unbounded). */
 export interface Missing {

@@ -3,7 +3,7 @@
  *
  * Tested by the contract suite of the read port in libs/internal/query/query.
  */
-import type { StoredChunks } from '@ringwatch/metrics/internal';
+import type { StoredChunks } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
 import { HostScanner, type SegmentRead } from './host-scanner.ts';
 import { LogTail, type HostTail } from './log-tail.ts';

@@ -1,14 +1,15 @@
 /** Reads the rollup pages of a host's imported series as the records of a backup. */
 import { Fault } from '@ringwatch/kernel';
-import type { RollupRecord } from '@ringwatch/metrics/internal';
+import type { RollupRecord } from '@ringwatch/metrics';
 import {
   DAY_MS,
   dayStartMs,
   recordOfPage,
   RollupPage,
   type SampleRollups,
-} from '@ringwatch/samples/internal';
-import type { StoredPage, StoredPages } from '@ringwatch/samples';
+  type StoredPage,
+  type StoredPages,
+} from '@ringwatch/samples';
 
 const DAY_SECONDS = DAY_MS / 1_000;
 /** Rollups are kept for 400 days, and the first and the last of them are incomplete. */

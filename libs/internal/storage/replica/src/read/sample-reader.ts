@@ -9,9 +9,14 @@
  */
 import { isSystemHost, sleep, type Clock, type TokenBucket } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
-import { labelsOf, type HostRecord, type PartitionState } from '@ringwatch/partition';
-import type { SampleGroup, SeriesTable } from '@ringwatch/partition/internal';
-import { Mask } from '@ringwatch/partition/internal/tombstones';
+import {
+  labelsOf,
+  Mask,
+  type HostRecord,
+  type PartitionState,
+  type SampleGroup,
+  type SeriesTable,
+} from '@ringwatch/partition';
 import type { RetainedEntry } from '../log/retained-log.ts';
 import { acceptedGroups } from '../log/sample-index.ts';
 

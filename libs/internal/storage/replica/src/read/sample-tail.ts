@@ -4,10 +4,8 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { justAfter } from '@ringwatch/metrics';
-import type { HostRecord, PartitionState } from '@ringwatch/partition';
-import { dataIndexOf } from '@ringwatch/partition/internal/tombstones';
-import type { PageRange, SampleSeries } from '@ringwatch/samples';
-import { firstMsFrom } from '@ringwatch/samples/internal';
+import { dataIndexOf, type HostRecord, type PartitionState } from '@ringwatch/partition';
+import { firstMsFrom, type PageRange, type SampleSeries } from '@ringwatch/samples';
 import { gatherUndeleted, type LoggedGroup } from '../deletion/mask-log.ts';
 import { gone, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
 import type { GroupLocation } from '../log/sample-index.ts';

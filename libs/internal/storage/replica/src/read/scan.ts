@@ -1,6 +1,5 @@
 /** The request and the results of a scan of one partition. */
-import type { Schema } from '@ringwatch/metrics';
-import type { ChunkRange } from '@ringwatch/metrics/internal';
+import type { ChunkRange, Schema } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
 import type { Missing } from './missing.ts';
 import type { RowRun } from './row-runs.ts';

@@ -4,7 +4,7 @@
  *
  * Tested by the model test in libs/internal/query/query/src/cache.
  */
-import type { SampleBlock } from '@ringwatch/partition/internal';
+import type { SampleBlock } from '@ringwatch/partition';
 import { blockIn, type RetainedEntry } from '../log/retained-log.ts';
 
 export const REVISION_SECONDS = 600;

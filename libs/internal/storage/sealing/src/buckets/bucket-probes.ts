@@ -1,7 +1,7 @@
 /** Lists the folders of each bucket once for all partitions, so that an outage costs one timeout per pass. */
 import type { Bucket, BucketAddress, BucketSet } from '@ringwatch/history-blocks';
 import type { Clock } from '@ringwatch/kernel';
-import type { BucketFolder } from '@ringwatch/partition/internal';
+import type { BucketFolder } from '@ringwatch/partition';
 import { listFolders, type FolderName } from './folder-objects.ts';
 
 /** S3 charges for each listing. */

@@ -1,6 +1,6 @@
 /** The right of a partition's leader to change the shared catalogue. */
 import { Fault } from '@ringwatch/kernel';
-import type { WriterChange } from '@ringwatch/partition/internal';
+import type { WriterChange } from '@ringwatch/partition';
 import type { CatalogueReplica } from '../replica-ports.ts';
 
 export class Claim {

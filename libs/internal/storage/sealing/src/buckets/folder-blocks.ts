@@ -1,6 +1,6 @@
 /** Converts between the blocks of a replicated catalogue and the blocks that readers and jobs see. */
 import { addTombstones, type LiveBlock } from '@ringwatch/history-blocks';
-import type { BucketFolder, ListedBlock } from '@ringwatch/partition/internal';
+import type { BucketFolder, ListedBlock } from '@ringwatch/partition';
 
 /** Its `tombstones` are only those that it had before it was listed. */
 export type SharedBlock = LiveBlock & ListedBlock;

@@ -26,9 +26,8 @@ import {
   type LiveBlock,
   type Tombstone,
 } from '@ringwatch/history-blocks';
-import { assert, Fault, type Clock } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import type { BucketFolder, FolderChange } from '@ringwatch/partition/internal';
+import { assert, Fault, wallMsOf, type Clock } from '@ringwatch/kernel';
+import type { BucketFolder, FolderChange } from '@ringwatch/partition';
 import { Compactor, type CompactedHistory } from '../jobs/compactor.ts';
 import { MinuteBuilder } from '../jobs/minute-builder.ts';
 import { mayHaveHosts } from '../block-hosts.ts';

@@ -1,7 +1,7 @@
 /** Connects a store to the shared buckets. */
 import { BucketSet, type Bucket, type BucketAddress } from '@ringwatch/history-blocks';
 import type { Clock } from '@ringwatch/kernel';
-import type { StorageClusters } from '@ringwatch/metrics-store/internal';
+import type { StorageClusters } from '@ringwatch/metrics-store';
 import { SealedHistory } from '../sealed-history.ts';
 import { SealedStore } from '../sealed-store.ts';
 import type { HistorySupply } from './history-supply.ts';

@@ -2,8 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { createBlockName, type LiveBlock } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
-import type { PartitionState } from '@ringwatch/partition';
-import type { BucketFolder } from '@ringwatch/partition/internal';
+import type { BucketFolder, PartitionState } from '@ringwatch/partition';
 import { overlap } from '../block-transfer.ts';
 import type { BucketLocation } from './bucket-probes.ts';
 import type { Claim } from './claim.ts';

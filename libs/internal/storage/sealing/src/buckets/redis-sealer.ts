@@ -7,12 +7,10 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { settledUntilMs, toLiveBlock } from '@ringwatch/history-blocks';
-import { Fault } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import type { SettledWindow, SettledWindows } from '@ringwatch/metrics-store/internal';
+import { Fault, wallMsOf } from '@ringwatch/kernel';
+import type { SettledWindow, SettledWindows } from '@ringwatch/metrics-store';
 import { clusterOf } from '@ringwatch/partition';
-import type { FlushMark } from '@ringwatch/replica';
-import { logNameOf } from '@ringwatch/replica/internal';
+import { logNameOf, type FlushMark } from '@ringwatch/replica';
 import type { Schemas } from '../embedded-windows.ts';
 import { JOB_MAX, planSeal } from '../jobs/sealer.ts';
 import type { FolderWriter } from './folder-writer.ts';

@@ -1,11 +1,10 @@
 /** Supplies a tier of Redis and the partition's shared blocks as the parts of one storage target. */
 import type { BlockView, Tombstone } from '@ringwatch/history-blocks';
-import { Fault, sleep } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import { targetOf, type StorageClusters, type TargetScope } from '@ringwatch/metrics-store/internal';
+import { Fault, sleep, wallMsOf } from '@ringwatch/kernel';
+import { targetOf, type StorageClusters, type TargetScope } from '@ringwatch/metrics-store';
 import { clusterOf } from '@ringwatch/partition';
-import { logNameOf } from '@ringwatch/replica/internal';
-import { HOUR_MS } from '@ringwatch/samples/internal';
+import { logNameOf } from '@ringwatch/replica';
+import { HOUR_MS } from '@ringwatch/samples';
 import type { CatalogueReplica } from '../replica-ports.ts';
 import type { SealedHistory } from '../sealed-history.ts';
 import type { TargetParts } from '../target/build-target.ts';

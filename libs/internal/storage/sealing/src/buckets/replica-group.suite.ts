@@ -8,12 +8,16 @@ import { openBucket, type Bucket, type Tombstone } from '@ringwatch/history-bloc
 import { Fault, Semaphore, silentLogger } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import { Block, encodeBlock, type Report } from '@ringwatch/metrics';
-import { EmbeddedStore } from '@ringwatch/metrics-store';
-import { StorageClusters } from '@ringwatch/metrics-store/internal';
-import { controlEntry, PartitionState, readEntry, SnapshotReader, writeSnapshot } from '@ringwatch/partition';
-import type { DeletedSeries } from '@ringwatch/partition/internal/tombstones';
-import { EntryCache } from '@ringwatch/replica';
-import { PartitionReplica, type PackedTarget, type Target } from '@ringwatch/replica/internal';
+import { EmbeddedStore, StorageClusters } from '@ringwatch/metrics-store';
+import {
+  controlEntry,
+  PartitionState,
+  readEntry,
+  SnapshotReader,
+  writeSnapshot,
+  type DeletedSeries,
+} from '@ringwatch/partition';
+import { EntryCache, PartitionReplica, type PackedTarget, type Target } from '@ringwatch/replica';
 import { SampleBatch, type HostSeries } from '@ringwatch/samples';
 import { expect, vi } from 'vitest';
 import { HistoryModel, ORIGIN, RETENTION } from '../history-model.suite.ts';

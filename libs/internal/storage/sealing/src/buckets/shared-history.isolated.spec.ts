@@ -1,7 +1,6 @@
 import { cp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Fault } from '@ringwatch/kernel';
-import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
+import { Fault, GuardedClock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { HOSTS, HOUR } from '../history-model.suite.ts';

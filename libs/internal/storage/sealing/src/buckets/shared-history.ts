@@ -11,10 +11,9 @@ import {
   type BucketSet,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
-import { Fault, Semaphore, toFault } from '@ringwatch/kernel';
-import type { BucketFolder } from '@ringwatch/partition/internal';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { Fault, Semaphore, toFault, wallMsOf } from '@ringwatch/kernel';
+import type { BucketFolder } from '@ringwatch/partition';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import type { CatalogueReplica } from '../replica-ports.ts';
 import { JobThread } from '../jobs/job-thread.ts';
 import { adoptFolders, releaseFolders } from './adoption.ts';

@@ -5,8 +5,8 @@
  */
 import type { Bucket } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
-import { SettledWindows } from '@ringwatch/metrics-store/internal';
-import { SharedCatalogue } from '@ringwatch/partition/internal';
+import { SettledWindows } from '@ringwatch/metrics-store';
+import { SharedCatalogue } from '@ringwatch/partition';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { testServer } from '../../../../../../tools/services/index.mjs';
 import { IS_FULL, seedList } from '../../../../../../tools/services/seeds.mjs';

@@ -11,8 +11,7 @@ import {
   type Eviction,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
-import { toFault } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
+import { toFault, wallMsOf } from '@ringwatch/kernel';
 import type { SealedHistory } from '../sealed-history.ts';
 import type { JobContext } from './sealer.ts';
 

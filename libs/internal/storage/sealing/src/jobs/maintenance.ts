@@ -19,17 +19,16 @@ import {
   type JobResult,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
-import { Fault, toFault } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import type { EmbeddedStore } from '@ringwatch/metrics-store';
+import { Fault, toFault, wallMsOf } from '@ringwatch/kernel';
 import {
   clampEviction,
   compact,
   misdatedFromMs,
   recordEviction,
+  type EmbeddedStore,
   type StoreParts,
-} from '@ringwatch/metrics-store/internal';
-import { hourStartMs } from '@ringwatch/samples/internal';
+} from '@ringwatch/metrics-store';
+import { hourStartMs } from '@ringwatch/samples';
 import type { EmbeddedWindows } from '../embedded-windows.ts';
 import { Compactor } from './compactor.ts';
 import type { JobRunner } from './job-thread.ts';

@@ -6,10 +6,9 @@
  * Tested by window-scrubber.spec.ts.
  */
 import { createLostBlock, type RangeSeconds, type Resolution } from '@ringwatch/history-blocks';
-import { TimeSlices } from '@ringwatch/kernel';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import { KeyCheck, KEYED_TABLES, type KeyedTable, type StoreParts } from '@ringwatch/metrics-store/internal';
-import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { TimeSlices, wallMsOf } from '@ringwatch/kernel';
+import { KeyCheck, KEYED_TABLES, type KeyedTable, type StoreParts } from '@ringwatch/metrics-store';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import type { EmbeddedWindows, WindowKey } from '../embedded-windows.ts';
 import type { JobContext } from './sealer.ts';
 

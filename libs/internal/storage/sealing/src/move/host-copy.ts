@@ -8,14 +8,11 @@
  * Tested by host-copy.contract.spec.ts.
  */
 import { Fault, TimeSlices } from '@ringwatch/kernel';
-import { MetricSelection, type Hours } from '@ringwatch/metrics';
-import type { StorageClusters } from '@ringwatch/metrics-store/internal';
-import { uniteHours } from '@ringwatch/metrics/internal';
+import { MetricSelection, uniteHours, type Hours } from '@ringwatch/metrics';
+import type { StorageClusters } from '@ringwatch/metrics-store';
 import { clusterOf } from '@ringwatch/partition';
-import type { TargetWrite } from '@ringwatch/replica';
-import type { Target } from '@ringwatch/replica/internal';
-import type { SampleCounts } from '@ringwatch/samples';
-import { dayStartMs, pagesByDay, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import type { Target, TargetWrite } from '@ringwatch/replica';
+import { dayStartMs, pagesByDay, ROLLUP_RETENTION_MS, type SampleCounts } from '@ringwatch/samples';
 import { decodeEach, readLocalReports, readLocalSamples, type LocalHost } from './local-parts.ts';
 
 /** Rollups come last, so that they cover the rows that expire during the copy. */

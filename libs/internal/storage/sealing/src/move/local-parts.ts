@@ -3,11 +3,16 @@
  * It skips the blocks in shared buckets, which stay readable after a change of the store.
  */
 import { Fault } from '@ringwatch/kernel';
-import { justAfter, openChunk, unpackReports, type Report } from '@ringwatch/metrics';
-import type { BlockHint, StoredChunks } from '@ringwatch/metrics/internal';
-import type { HistoryTarget } from '@ringwatch/replica/internal';
-import { mergeSeries, readPage, type SampleSeries } from '@ringwatch/samples';
-import { VerifiedPage } from '@ringwatch/samples/internal';
+import {
+  justAfter,
+  openChunk,
+  unpackReports,
+  type BlockHint,
+  type Report,
+  type StoredChunks,
+} from '@ringwatch/metrics';
+import type { HistoryTarget } from '@ringwatch/replica';
+import { mergeSeries, readPage, VerifiedPage, type SampleSeries } from '@ringwatch/samples';
 import type { SealedHistory } from '../sealed-history.ts';
 
 export interface LocalHost {

@@ -2,10 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { silentLogger } from '@ringwatch/kernel';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
-import { EmbeddedStore } from '@ringwatch/metrics-store';
-import { EmbeddedLifetimes } from '@ringwatch/metrics-store/internal';
-import { controlEntry } from '@ringwatch/partition';
-import { findRule, type RetentionEntry, type RetentionRules } from '@ringwatch/partition/internal';
+import { EmbeddedLifetimes, EmbeddedStore } from '@ringwatch/metrics-store';
+import { controlEntry, findRule, type RetentionEntry, type RetentionRules } from '@ringwatch/partition';
 import { readPage } from '@ringwatch/samples';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { testServer } from '../../../../../../tools/services/index.mjs';

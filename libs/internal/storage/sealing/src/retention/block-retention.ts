@@ -8,7 +8,7 @@
  */
 import { isCorruption, type BlockInfo, type LiveBlock } from '@ringwatch/history-blocks';
 import { TimeSlices } from '@ringwatch/kernel';
-import { clampLifetime, findBounds, type AppliedRetention } from '@ringwatch/partition/internal';
+import { clampLifetime, findBounds, type AppliedRetention } from '@ringwatch/partition';
 import type { JobContext } from '../jobs/sealer.ts';
 import type { SealedHistory } from '../sealed-history.ts';
 import type { RetentionPolicy } from './retention-policy.ts';

@@ -4,15 +4,15 @@
  */
 import { Fault, type Clock } from '@ringwatch/kernel';
 import type { HostRecord } from '@ringwatch/partition';
-import type { FlushMark } from '@ringwatch/replica';
 import {
   logNameOf,
   sampleRollupsOf,
   unsummarisedHours,
   windowsOf,
+  type FlushMark,
   type HistoryTarget,
-} from '@ringwatch/replica/internal';
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+} from '@ringwatch/replica';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import type { RetentionReplica } from '../replica-ports.ts';
 import { hasPendingDeletion } from '../buckets/history-supply.ts';
 

@@ -8,11 +8,14 @@
  */
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
-import type { StoredLifetimes } from '@ringwatch/metrics-store/internal';
-import { MAIN_CLUSTER } from '@ringwatch/partition';
-import { LATER_RULES_MAX, type RetentionEntry, type RetentionRules } from '@ringwatch/partition/internal';
+import { alignedDelayMs, Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
+import type { StoredLifetimes } from '@ringwatch/metrics-store';
+import {
+  LATER_RULES_MAX,
+  MAIN_CLUSTER,
+  type RetentionEntry,
+  type RetentionRules,
+} from '@ringwatch/partition';
 import type { FlushMark } from '@ringwatch/replica';
 import type { RetentionReplica } from '../replica-ports.ts';
 import type { SealedHistory } from '../sealed-history.ts';

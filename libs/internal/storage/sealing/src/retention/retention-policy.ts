@@ -1,4 +1,4 @@
-import type { AppliedRetention, RetentionRules } from '@ringwatch/partition/internal';
+import type { AppliedRetention, RetentionRules } from '@ringwatch/partition';
 
 /** The latest application of a partition, and the rules that this broker has in force. */
 export interface RetentionPolicy {

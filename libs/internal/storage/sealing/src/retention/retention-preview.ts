@@ -1,8 +1,8 @@
 /** Computes what applying a retention would do to the stored history. */
 import { isCorruption } from '@ringwatch/history-blocks';
 import { TimeSlices } from '@ringwatch/kernel';
-import type { RetainedSpan, StoredLifetimes } from '@ringwatch/metrics-store/internal';
-import { findRule, type RetentionField, type RetentionRules } from '@ringwatch/partition/internal';
+import type { RetainedSpan, StoredLifetimes } from '@ringwatch/metrics-store';
+import { findRule, type RetentionField, type RetentionRules } from '@ringwatch/partition';
 import type { RetentionReplica } from '../replica-ports.ts';
 import type { SealedHistory } from '../sealed-history.ts';
 

@@ -6,11 +6,10 @@
  * 3. A host that fails does not stop the others, so a full Redis frees all that it can.
  */
 import { TimeSlices, toFault, type Fault } from '@ringwatch/kernel';
-import { isStoreFull, type StoredLifetimes } from '@ringwatch/metrics-store/internal';
-import type { HostRecord } from '@ringwatch/partition';
-import { findBounds, type RetentionBounds } from '@ringwatch/partition/internal';
-import { windowsOf } from '@ringwatch/replica/internal';
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { isStoreFull, type StoredLifetimes } from '@ringwatch/metrics-store';
+import { findBounds, type HostRecord, type RetentionBounds } from '@ringwatch/partition';
+import { windowsOf } from '@ringwatch/replica';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import { rollUpReports, rollUpSamples, type FlushedTier, type RangeMs } from './missing-rollups.ts';
 import type { RetentionPolicy } from './retention-policy.ts';
 

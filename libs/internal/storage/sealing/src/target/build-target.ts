@@ -1,6 +1,6 @@
 /** Builds the storage target of a partition: the windows of a store inside every wrapper, in their order. */
-import { withSummaries, type SummarisedStore, type TargetScope } from '@ringwatch/metrics-store/internal';
-import type { PackedTarget, Target } from '@ringwatch/replica/internal';
+import { withSummaries, type SummarisedStore, type TargetScope } from '@ringwatch/metrics-store';
+import type { PackedTarget, Target } from '@ringwatch/replica';
 import { withRestartGap } from './restart-gap.ts';
 import { withBlocks, type SealedTargetOptions } from './sealed-target.ts';
 import { withBackpressure, withReadBarrier, type ReadBarrier } from './window-guards.ts';

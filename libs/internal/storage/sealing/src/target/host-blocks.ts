@@ -13,8 +13,8 @@ import {
   type SpanMs,
 } from '@ringwatch/history-blocks';
 import { Fault, TimeSlices } from '@ringwatch/kernel';
-import type { BlockHint } from '@ringwatch/metrics/internal';
-import { DAY_MS, dayStartMs } from '@ringwatch/samples/internal';
+import type { BlockHint } from '@ringwatch/metrics';
+import { DAY_MS, dayStartMs } from '@ringwatch/samples';
 import type { SealedHistory } from '../sealed-history.ts';
 
 /** One part of a paged read has about this many rows of all series. */

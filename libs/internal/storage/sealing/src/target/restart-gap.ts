@@ -1,4 +1,4 @@
-import type { Target } from '@ringwatch/replica/internal';
+import type { Target } from '@ringwatch/replica';
 
 /**
  * Makes an embedded store report a permanent gap for a partition that a recovery restarted empty. The new log

@@ -1,8 +1,7 @@
 /** The hourly rollups of reports, over the store's days and the blocks. They are united series by series. */
 import { alignRows, toSummaries, unitedSchemas, type BlockSeries } from '@ringwatch/history-blocks';
-import { MetricSelection, STATS, type SummarisedHour } from '@ringwatch/metrics';
-import { uniteHours, type BlockHint } from '@ringwatch/metrics/internal';
-import type { SummaryStore } from '@ringwatch/replica/internal';
+import { MetricSelection, STATS, uniteHours, type BlockHint, type SummarisedHour } from '@ringwatch/metrics';
+import type { SummaryStore } from '@ringwatch/replica';
 import type { SealedHistory } from '../sealed-history.ts';
 import { HostBlocks } from './host-blocks.ts';
 

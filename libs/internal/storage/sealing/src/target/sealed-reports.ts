@@ -1,11 +1,18 @@
 /** The reads and writes of reports, over the windows and the blocks together. A block wins a timestamp. */
 import { toReports, unitedSchemas, type RangeSeconds } from '@ringwatch/history-blocks';
 import { TimeSlices } from '@ringwatch/kernel';
-import { justAfter, sameReport, type MetricSelection, type Report } from '@ringwatch/metrics';
-import { packReports } from '@ringwatch/metrics-store/internal';
-import { OWN_COLUMNS, upgradeReport, type ChunkRange, type StoredChunks } from '@ringwatch/metrics/internal';
-import type { StoredRange, StoreOutcome, TargetWrite } from '@ringwatch/replica';
-import type { PackedTarget } from '@ringwatch/replica/internal';
+import {
+  justAfter,
+  OWN_COLUMNS,
+  sameReport,
+  upgradeReport,
+  type ChunkRange,
+  type MetricSelection,
+  type Report,
+  type StoredChunks,
+} from '@ringwatch/metrics';
+import { packReports } from '@ringwatch/metrics-store';
+import type { PackedTarget, StoredRange, StoreOutcome, TargetWrite } from '@ringwatch/replica';
 import type { SealedHistory } from '../sealed-history.ts';
 import { HostBlocks, ignoreFault, sealedEndMs, type HostRead } from './host-blocks.ts';
 

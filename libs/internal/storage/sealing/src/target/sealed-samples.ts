@@ -8,16 +8,7 @@ import {
 } from '@ringwatch/history-blocks';
 import { TimeSlices } from '@ringwatch/kernel';
 import { metricName, schemaOf } from '@ringwatch/metrics';
-import type { TargetWrite } from '@ringwatch/replica';
-import type { PackedTarget } from '@ringwatch/replica/internal';
-import type {
-  HostSeries,
-  PageRange,
-  SampleCounts,
-  SampleSeries,
-  StoredPage,
-  StoredPages,
-} from '@ringwatch/samples';
+import type { PackedTarget, TargetWrite } from '@ringwatch/replica';
 import {
   DAY_MS,
   dayStartMs,
@@ -27,7 +18,13 @@ import {
   hourStartMs,
   layOutPages,
   subtractSeries,
-} from '@ringwatch/samples/internal';
+  type HostSeries,
+  type PageRange,
+  type SampleCounts,
+  type SampleSeries,
+  type StoredPage,
+  type StoredPages,
+} from '@ringwatch/samples';
 import type { SealedHistory } from '../sealed-history.ts';
 import { HostBlocks, ignoreFault, sealedEndMs } from './host-blocks.ts';
 

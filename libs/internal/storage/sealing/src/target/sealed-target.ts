@@ -1,9 +1,8 @@
 /** Presents the windows and the blocks of a partition as one storage target. */
 import type { WithBlocks } from '@ringwatch/history-blocks';
-import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import type { TargetWrite } from '@ringwatch/replica';
-import type { PackedTarget } from '@ringwatch/replica/internal';
-import { HOUR_MS } from '@ringwatch/samples/internal';
+import { wallMsOf } from '@ringwatch/kernel';
+import type { PackedTarget, TargetWrite } from '@ringwatch/replica';
+import { HOUR_MS } from '@ringwatch/samples';
 import type { SealedHistory } from '../sealed-history.ts';
 import { sealedEndMs } from './host-blocks.ts';
 import { withSealedHours } from './sealed-hours.ts';

@@ -1,5 +1,5 @@
 /** The wrappers between a store's windows and its blocks. */
-import type { PackedTarget } from '@ringwatch/replica/internal';
+import type { PackedTarget } from '@ringwatch/replica';
 
 /** Resolves when the blocks include the host's windows from `start` on that the store has removed. */
 export type ReadBarrier = (hostId: string, start: number) => Promise<void>;

@@ -1,5 +1,5 @@
 /** Converts query results to frames. Columns have Grafana's names, which imported documents refer to. */
-import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import type { QuerySeries } from '@ringwatch/kernel/text';
 import { parseSampleValue, quote } from '@ringwatch/promql/internal/notation';
 import type { PanelQuery } from '../schema.ts';
 import { interpolateText, type Scope } from '../variables/interpolate.ts';

@@ -1,5 +1,5 @@
 /** Refreshes the result of a range query by requesting only its newest steps. */
-import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import type { QuerySeries } from '@ringwatch/kernel/text';
 import { filterSamples, hasSamples } from './result-series.ts';
 
 /** Samples are still on their way to the brokers for this long, so these steps are requested again. */

@@ -1,5 +1,5 @@
 /** Operations on the series of a result, whose samples are floats or native histograms. */
-import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import type { QuerySeries } from '@ringwatch/kernel/text';
 
 export function hasHistograms({ histograms = [] }: QuerySeries): boolean {
   return histograms.length > 0;

@@ -1,6 +1,6 @@
 /** Reads a file that holds dashboards of Grafana or of ringwatch. */
 import { Fault } from '@ringwatch/kernel';
-import { decodeText } from '@ringwatch/kernel/internal/text';
+import { decodeText } from '@ringwatch/kernel/text';
 import { convertGrafana } from '../grafana/convert.ts';
 import { at, object, objects, type Json } from '../grafana/json.ts';
 import type { ImportNote } from '../grafana/omissions.ts';

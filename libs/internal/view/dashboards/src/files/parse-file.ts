@@ -1,6 +1,6 @@
 /** Parses the text of a JSON or YAML file, within the same limits for both. */
 import { Fault } from '@ringwatch/kernel';
-import { DEFAULT_JSON_LIMITS, findPasteError, parseJson } from '@ringwatch/kernel/internal/text';
+import { DEFAULT_JSON_LIMITS, findPasteError, parseJson } from '@ringwatch/kernel/text';
 import { YamlTree, type Entry } from '@ringwatch/yaml-tree';
 import { FILE_BYTES_MAX } from '../limits.ts';
 

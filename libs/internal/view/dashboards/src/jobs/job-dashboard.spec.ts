@@ -1,4 +1,4 @@
-import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import type { QuerySeries } from '@ringwatch/kernel/text';
 import {
   compileMatcher,
   evaluate,

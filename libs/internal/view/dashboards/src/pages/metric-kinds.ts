@@ -3,7 +3,7 @@
  * a sender may deliver no metadata, so a query inspects their samples.
  */
 import { literalPattern, promqlString } from '@ringwatch/host-measures';
-import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import type { QuerySeries } from '@ringwatch/kernel/text';
 
 /** A histogram of deltas is a `histogram`, because it needs the same queries. */
 export type MetricKind = 'histogram' | 'delta' | 'float';

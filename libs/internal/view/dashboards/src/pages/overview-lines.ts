@@ -1,5 +1,5 @@
 /** Computes the lines of the fleet's overview charts from the response to `overviewRequest`. */
-import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import type { QuerySeries } from '@ringwatch/kernel/text';
 import type { OverviewPlan } from './overview-query.ts';
 import type { Steps } from './steps.ts';
 

@@ -1,5 +1,5 @@
 import { MEASURE_BY_ID, MEASURES } from '@ringwatch/host-measures';
-import type { QuerySeries } from '@ringwatch/kernel/internal/text';
+import type { QuerySeries } from '@ringwatch/kernel/text';
 import { evaluate, MemorySource, parse, type Labels, type SeriesSource } from '@ringwatch/promql';
 import { describe, expect, test } from 'vitest';
 import { summariseOverview, type OverviewLines } from './overview-lines.ts';

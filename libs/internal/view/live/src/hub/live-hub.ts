@@ -11,8 +11,7 @@
  * 6. A tick visits only the groups and viewers that have work. A hub without viewers has no ticks, and
  *    batches nothing, because a new viewer starts from the table or from the replay buffer.
  */
-import type { Clock } from '@ringwatch/kernel';
-import { UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
+import { UNKNOWN_CLIENT, type Clock } from '@ringwatch/kernel';
 import { LiveChannel } from '../channel.ts';
 import { compileFilter } from '../filter.ts';
 import {

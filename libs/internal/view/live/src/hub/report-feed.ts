@@ -12,8 +12,7 @@
  *    always between entries. From the start of a reset until the table is complete, there is no position.
  * 6. A scoped feed behaves as if no other hosts existed, except that their entries advance its position.
  */
-import type { Clock, Fault } from '@ringwatch/kernel';
-import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import { alignedDelayMs, type Clock, type Fault } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import type { HostLimit, Position, SourceState, SourceStatus } from '../frame.ts';
 import type { LatestTable } from '../latest-table.ts';

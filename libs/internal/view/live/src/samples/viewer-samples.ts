@@ -1,6 +1,5 @@
 /** Opens and closes one viewer's subscriptions to samples, within the gateway's limit. */
-import { Fault, toFault, type Clock } from '@ringwatch/kernel';
-import { SharedSlots } from '@ringwatch/kernel/internal/shares';
+import { Fault, SharedSlots, toFault, type Clock } from '@ringwatch/kernel';
 import type { HostFilter, MetricFilter, SubscribeFrame } from '../frame.ts';
 import type { FeedEvent } from '../hub/report-feed.ts';
 import { SAMPLE_SUBSCRIPTIONS_MAX } from '../limits.ts';

@@ -1,7 +1,7 @@
 /** Decides whether the result cache can serve a range query, and which data each of its steps reads. */
 import { createHash } from 'node:crypto';
 import { reachOf, type Expression } from '@ringwatch/promql';
-import { REVISION_SECONDS } from '@ringwatch/replica/internal';
+import { REVISION_SECONDS } from '@ringwatch/replica';
 import { REVISION_WINDOWS_MAX, revisionHostsOf, type RevisionsRequest } from '../../port/revision-batch.ts';
 import { derivedReaches } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';

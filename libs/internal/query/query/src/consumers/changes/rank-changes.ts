@@ -1,7 +1,7 @@
 /** The query "What changed?": ranks series by their departure from the preceding period. */
 import type { QueryRequest } from '@ringwatch/contracts';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
-import { ownerOfSeries } from '@ringwatch/samples/internal';
+import { ownerOfSeries } from '@ringwatch/samples';
 import { SeriesFilter } from '../../model/series-filter.ts';
 import { selectDistinct } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';

@@ -1,7 +1,7 @@
 /** Turns a selected series into the samples that a ranking compares. */
 import type { Series } from '@ringwatch/promql';
 import { firstAbove } from '@ringwatch/promql/internal';
-import { DELTA, TEMPORALITY_LABEL } from '@ringwatch/samples/internal';
+import { DELTA, TEMPORALITY_LABEL } from '@ringwatch/samples';
 import type { ComparedSeries, Periods } from './step-values.ts';
 
 export interface UsableSeries extends ComparedSeries {

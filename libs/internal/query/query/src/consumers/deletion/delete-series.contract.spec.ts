@@ -1,7 +1,7 @@
 /** The oracle of a deletion is a cluster that has never received the deleted data. */
 import { randomUUID } from 'node:crypto';
 import { DeleteSeriesRequest, type QueryRequest } from '@ringwatch/contracts';
-import { refillReports } from '@ringwatch/replica/internal';
+import { refillReports } from '@ringwatch/replica';
 import { describe, expect, test, vi } from 'vitest';
 import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { ask, reportOf } from '../../query-bench.suite.ts';

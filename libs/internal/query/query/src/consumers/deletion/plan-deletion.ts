@@ -3,14 +3,10 @@ import { hash } from 'node:crypto';
 import { PATTERNS_MAX } from '@ringwatch/access';
 import type { DeleteSeriesReply, DeleteSeriesRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import { causeOfGap } from '@ringwatch/metrics/internal';
-import {
-  toKeySelectors,
-  type DeletedSeries,
-  type KeySelectors,
-} from '@ringwatch/partition/internal/tombstones';
+import { causeOfGap } from '@ringwatch/metrics';
+import { toKeySelectors, type DeletedSeries, type KeySelectors } from '@ringwatch/partition';
 import { formatLabels, METRIC_NAME, parseSelector } from '@ringwatch/promql';
-import { PART_LABEL, refusePartMatchers } from '@ringwatch/samples/internal';
+import { PART_LABEL, refusePartMatchers } from '@ringwatch/samples';
 import { targetLabels } from '../../model/host-labels.ts';
 import { UP } from '../../model/up.ts';
 import { listDerived, listStored } from '../../select/select.ts';

@@ -1,7 +1,7 @@
 /** The statistics of `/status/tsdb`, computed from the keys of the active series. */
 import { Fault } from '@ringwatch/kernel';
 import { compareText, METRIC_NAME } from '@ringwatch/promql';
-import { PART_LABEL } from '@ringwatch/samples/internal';
+import { PART_LABEL } from '@ringwatch/samples';
 import { UP } from '../../model/up.ts';
 import { listStored } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';

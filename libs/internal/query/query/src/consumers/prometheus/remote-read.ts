@@ -27,8 +27,7 @@ import {
   type ResponseType,
   type Samples,
 } from '@ringwatch/remote-read';
-import { mergeSeries, type SampleSeries } from '@ringwatch/samples';
-import { mayBeReportJob, samplesWithin } from '@ringwatch/samples/internal';
+import { mayBeReportJob, mergeSeries, samplesWithin, type SampleSeries } from '@ringwatch/samples';
 import type { Steps, TimeSpan } from '@ringwatch/series-index';
 import { floatsOf } from '../../model/float-samples.ts';
 import { UP } from '../../model/up.ts';

@@ -8,7 +8,7 @@ import {
 } from '@ringwatch/promql';
 import { derivedOf, intern } from '@ringwatch/promql/internal';
 import type { Steps } from '@ringwatch/series-index';
-import { pointText } from '@ringwatch/top-k/internal';
+import { pointText } from '@ringwatch/top-k';
 import { floatsOf } from '../../model/float-samples.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { formatHistogramSample } from './histogram-json.ts';

@@ -7,7 +7,7 @@ import { DeleteSeriesRequest } from '@ringwatch/contracts';
 import { minuteBlockOf } from '@ringwatch/history-blocks';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { Report } from '@ringwatch/metrics';
-import { Condenser, RANGE_FUNCTIONS } from '@ringwatch/top-k/internal';
+import { Condenser, RANGE_FUNCTIONS } from '@ringwatch/top-k';
 import { afterEach, expect, test, vi } from 'vitest';
 import { seedList } from '../../../../../../../tools/services/seeds.mjs';
 import { ask, reportOf } from '../../query-bench.suite.ts';

@@ -5,7 +5,7 @@
 import { evaluate, parse, type Series } from '@ringwatch/promql';
 import { withLabels, type RangeReduction } from '@ringwatch/promql/internal';
 import { addHistograms, scaleHistogram, type Histogram } from '@ringwatch/promql/internal/histograms';
-import { DELTA, TEMPORALITY_LABEL, withoutLabel } from '@ringwatch/samples/internal';
+import { DELTA, TEMPORALITY_LABEL, withoutLabel } from '@ringwatch/samples';
 import { bytesOfSeries, type KeyedSeries } from '../../model/rolled-series.ts';
 import { requireSamples } from '../../select/exact-samples.ts';
 import type { WarningSink } from '../../select/warnings.ts';

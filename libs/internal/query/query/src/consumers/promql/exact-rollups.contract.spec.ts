@@ -1,7 +1,7 @@
 /** Within the retention, queries return the same bits with and without rollups. */
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { Report } from '@ringwatch/metrics';
-import { HOUR_MS, RollupPage, RollupStore } from '@ringwatch/samples/internal';
+import { HOUR_MS, RollupPage, RollupStore } from '@ringwatch/samples';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { reportOf } from '../../query-bench.suite.ts';

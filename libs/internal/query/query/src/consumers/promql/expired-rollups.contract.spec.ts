@@ -3,7 +3,7 @@ import { QueryRequest } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import { parse, parseSelector } from '@ringwatch/promql';
-import { HOUR_MS, RollupStore } from '@ringwatch/samples/internal';
+import { HOUR_MS, RollupStore } from '@ringwatch/samples';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { ask } from '../../query-bench.suite.ts';

@@ -1,7 +1,7 @@
 /** Joins the condensed runs of a series with its other samples, for one range function. */
 import { withoutMarkers } from '@ringwatch/promql/internal';
 import { mergeSeries } from '@ringwatch/samples';
-import { allocateCells, type Condensed, type Condenser } from '@ringwatch/top-k/internal';
+import { allocateCells, type Condensed, type Condenser } from '@ringwatch/top-k';
 import { coveredFromMs, coveredUntilMs, type KeyedSeries } from '../../model/rolled-series.ts';
 import { interleave, type Run } from '../../select/condensed-runs.ts';
 import { SamplesNeeded } from '../../sources/claim-lost.ts';

@@ -1,8 +1,8 @@
 /** Accumulates the samples and rollups of one range, in time order, and computes a function of them. */
-import { Sum } from '@ringwatch/metrics/internal';
+import { Sum } from '@ringwatch/metrics';
 import type { Series } from '@ringwatch/promql';
 import { extrapolate, firstAbove, isCounterReset } from '@ringwatch/promql/internal';
-import { MANY_FALLS, type Rollup } from '@ringwatch/samples/internal';
+import { MANY_FALLS, type Rollup } from '@ringwatch/samples';
 import { isForCounters, type RollupUse } from '../../model/rollup-request.ts';
 
 export class RangeTotals {

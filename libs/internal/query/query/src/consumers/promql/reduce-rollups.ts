@@ -11,7 +11,7 @@ import {
   type RangeReduction,
   type WindowFunction,
 } from '@ringwatch/promql/internal';
-import { HOUR_MS, hourStartMs, type Rollup } from '@ringwatch/samples/internal';
+import { HOUR_MS, hourStartMs, type Rollup } from '@ringwatch/samples';
 import type { TimeRange } from '../../model/expiry.ts';
 import { ceilHour } from '../../model/hours.ts';
 import {

@@ -1,6 +1,6 @@
 /** Queries within expired hours are right, close or refused. The oracle is the query before expiry. */
 import type { QueryRequest } from '@ringwatch/contracts';
-import { appendSamples, dayStartMs, HOUR_MS, recordOfPage, RollupDay } from '@ringwatch/samples/internal';
+import { appendSamples, dayStartMs, HOUR_MS, recordOfPage, RollupDay } from '@ringwatch/samples';
 import { describe, expect, test, vi } from 'vitest';
 import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { ask } from '../../query-bench.suite.ts';

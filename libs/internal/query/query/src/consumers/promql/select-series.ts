@@ -1,5 +1,5 @@
 /** Connects the PromQL evaluator to `select`. */
-import { InputFilter } from '@ringwatch/alerting/internal';
+import { InputFilter } from '@ringwatch/alerting';
 import type {
   Expression,
   Matcher,
@@ -10,8 +10,8 @@ import type {
   SeriesTable,
 } from '@ringwatch/promql';
 import type { RangeReduction } from '@ringwatch/promql/internal';
-import { HOUR_MS, SYSTEM_JOB } from '@ringwatch/samples/internal';
-import { Condenser, type RangeFunction } from '@ringwatch/top-k/internal';
+import { HOUR_MS, SYSTEM_JOB } from '@ringwatch/samples';
+import { Condenser, type RangeFunction } from '@ringwatch/top-k';
 import { rollupRequestOf, type RollupRequest } from '../../model/rollup-request.ts';
 import type { StoredQuery } from '../../port/fragment-batch.ts';
 import { selectDistinct, type DistinctOptions } from '../../select/select.ts';

@@ -3,7 +3,7 @@
  * responded, so a fragment that any broker declines leaves no trace, and scans take its place.
  */
 import { Fault } from '@ringwatch/kernel';
-import { causeOfGap } from '@ringwatch/metrics/internal';
+import { causeOfGap } from '@ringwatch/metrics';
 import { OrderDependent, type FragmentResults, type RunFragment } from '@ringwatch/promql/internal';
 import type { Missing } from '@ringwatch/replica';
 import { intersectionOf, possibleHostsOf, type HostIds } from '../../model/selector-hosts.ts';

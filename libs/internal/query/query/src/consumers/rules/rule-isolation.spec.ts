@@ -1,7 +1,14 @@
 /** A sender's series must not change the built-in alerts about ringwatch or about other hosts. */
 import { isDeepStrictEqual } from 'node:util';
-import { BUILT_IN_RULES, stepRule, type Rule } from '@ringwatch/alerting';
-import { builtInRule, digestAlert, type RuleQuery, type RuleQueryResult } from '@ringwatch/alerting/internal';
+import {
+  BUILT_IN_RULES,
+  builtInRule,
+  digestAlert,
+  stepRule,
+  type Rule,
+  type RuleQuery,
+  type RuleQueryResult,
+} from '@ringwatch/alerting';
 import { toFault } from '@ringwatch/kernel';
 import { controlEntry } from '@ringwatch/partition';
 import { expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-import type { RuleQuery } from '@ringwatch/alerting/internal';
+import type { RuleQuery } from '@ringwatch/alerting';
 import type { Missing } from '@ringwatch/replica';
 import { expect, test } from 'vitest';
 import { ask, QueryBench, reportOf } from '../../query-bench.suite.ts';

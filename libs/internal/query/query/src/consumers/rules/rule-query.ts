@@ -1,8 +1,14 @@
 /** Runs a rule's expression and templates in the query thread, with the limits of every other query. */
-import { compileTemplate, type RuleSample, type Template } from '@ringwatch/alerting';
-import { expandTemplates, type RuleQuery, type RuleQueryResult } from '@ringwatch/alerting/internal';
+import {
+  compileTemplate,
+  expandTemplates,
+  type RuleQuery,
+  type RuleQueryResult,
+  type RuleSample,
+  type Template,
+} from '@ringwatch/alerting';
 import { Fault } from '@ringwatch/kernel';
-import { isRetentionGap } from '@ringwatch/metrics/internal';
+import { isRetentionGap } from '@ringwatch/metrics';
 import type { Missing } from '@ringwatch/replica';
 import { LRUCache } from 'lru-cache';
 import type { QueryContext } from '../../sources/query-context.ts';

@@ -1,5 +1,4 @@
 /** Evaluates the expression of a rule, with the rule's isolation. */
-import type { RuleSample } from '@ringwatch/alerting';
 import {
   INPUT_QUOTA,
   REDUCED_INPUT_QUOTA,
@@ -7,7 +6,8 @@ import {
   type InputPolicy,
   type RuleQuery,
   type RuleQueryResult,
-} from '@ringwatch/alerting/internal';
+  type RuleSample,
+} from '@ringwatch/alerting';
 import { Fault } from '@ringwatch/kernel';
 import type { Series } from '@ringwatch/promql';
 import type { Buckets, Histogram } from '@ringwatch/promql/internal/histograms';

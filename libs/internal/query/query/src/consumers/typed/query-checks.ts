@@ -2,9 +2,8 @@
 import { PATTERNS_MAX } from '@ringwatch/access';
 import type { HostPatterns, Range } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import { metricName } from '@ringwatch/metrics';
-import { DELTA, labelLookupOf, TEMPORALITY_LABEL } from '@ringwatch/samples/internal';
-import { checkHostId, LIMITS_CEILING, timeUnitFault } from '@ringwatch/metrics';
+import { checkHostId, LIMITS_CEILING, metricName, timeUnitFault } from '@ringwatch/metrics';
+import { DELTA, labelLookupOf, TEMPORALITY_LABEL } from '@ringwatch/samples';
 import { checkReachable } from '../../port/unreachable.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 

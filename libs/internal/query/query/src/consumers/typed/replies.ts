@@ -1,8 +1,16 @@
 /** Builds the parts that the replies of typed queries share. */
 import { crc32 } from 'node:zlib';
 import type { Completeness, GetMetricsReply, GetMetricsRequest, Warnings } from '@ringwatch/contracts';
-import { encodeBlock, metricName, packResponse, toWire, wirePages, type Report } from '@ringwatch/metrics';
-import { SeriesSelector, upgradeReport } from '@ringwatch/metrics/internal';
+import {
+  encodeBlock,
+  metricName,
+  packResponse,
+  SeriesSelector,
+  toWire,
+  upgradeReport,
+  wirePages,
+  type Report,
+} from '@ringwatch/metrics';
 import type { QueryContext } from '../../sources/query-context.ts';
 
 /** The limits of the warnings in one reply: their number, and the characters of a quoted selector. */

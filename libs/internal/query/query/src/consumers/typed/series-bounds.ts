@@ -4,7 +4,7 @@
  * A window that the range cuts is an edge. Its summary includes samples outside the range, so it cannot be
  * added, but it bounds what a scan of the edge could add.
  */
-import { Sum, type Rollup } from '@ringwatch/metrics/internal';
+import { Sum, type Rollup } from '@ringwatch/metrics';
 
 export type SummarisedFunction = 'avg' | 'min' | 'max' | 'last';
 

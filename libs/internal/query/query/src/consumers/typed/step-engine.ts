@@ -7,9 +7,16 @@
  * 3. A previous sample counts only if it is at most {@link BASELINE_DAYS} UTC days older. This bounds the
  *    search for it. The limit also holds inside the range, because of rule 2.
  */
-import { isCounter, summarisedAs, type AggregationName } from '@ringwatch/metrics';
-import { AGGREGATIONS, rollupOfSample, type Aggregation, type Rollup } from '@ringwatch/metrics/internal';
-import { Condenser, type Condensed, type RangeFunction } from '@ringwatch/top-k/internal';
+import {
+  AGGREGATIONS,
+  isCounter,
+  rollupOfSample,
+  summarisedAs,
+  type Aggregation,
+  type AggregationName,
+  type Rollup,
+} from '@ringwatch/metrics';
+import { Condenser, type Condensed, type RangeFunction } from '@ringwatch/top-k';
 import type { TimeRange } from '../../model/expiry.ts';
 import { ceilHour, DAY_SECONDS, HOUR_SECONDS } from '../../model/hours.ts';
 import { selectMetrics, type MetricsRequest } from '../../select/select-metrics.ts';

@@ -14,10 +14,10 @@ import {
   packValues,
   PAGE_BYTES_MAX,
   schemaOf,
+  SeriesSelector,
   type AggregationName,
   type Report,
 } from '@ringwatch/metrics';
-import { SeriesSelector } from '@ringwatch/metrics/internal';
 import { HOUR_SECONDS } from '../../model/hours.ts';
 import { checkReachable } from '../../port/unreachable.ts';
 import { selectHosts } from '../../select/host-selection.ts';

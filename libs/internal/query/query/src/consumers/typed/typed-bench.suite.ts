@@ -1,10 +1,10 @@
 /** A {@link QueryBench} whose stores have real summaries and rollups, and typed queries over it. */
 import type { AggregateHostsRequest, GetMetricsRequest } from '@ringwatch/contracts';
-import { answeredReports, toPlain, type Report, type Schema } from '@ringwatch/metrics';
-import { Summaries, type SummaryPlace, type SummaryValues } from '@ringwatch/metrics-store';
+import { reportsOfResponse, toPlain, type Report, type Schema } from '@ringwatch/metrics';
+import { Summaries, type SummaryKey, type SummaryValues } from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER } from '@ringwatch/partition';
 import type { MemoryTarget } from '@ringwatch/replica/fake';
-import type { SummaryStore, Target } from '@ringwatch/replica/internal';
+import type { SummaryStore, Target } from '@ringwatch/replica';
 import type { PartitionReader } from '../../port/partition-reader.ts';
 import { PARTITIONS, QueryBench, reportOf, type StoreKind } from '../../query-bench.suite.ts';
 import { DEFAULT_QUERY_LIMITS, type QueryLimits } from '../../runtime/query-limits.ts';
@@ -98,7 +98,7 @@ export class TypedBench extends QueryBench {
       steps,
       ...request,
     });
-    const plain = answeredReports(reply).map((report) => toPlain(report));
+    const plain = reportsOfResponse(reply).map((report) => toPlain(report));
     const values = plain.map(({ timestamp, metrics }) => [
       (timestamp - origin) / 60,
       Object.values(metrics)[0],
@@ -109,7 +109,7 @@ export class TypedBench extends QueryBench {
   #memoryValues(): SummaryValues {
     const stored = new Map<string, Uint8Array>();
     const schemas = new Map<string, Schema>();
-    const keyOf = (place: SummaryPlace): string => JSON.stringify(place, Object.keys(place).toSorted());
+    const keyOf = (place: SummaryKey): string => JSON.stringify(place, Object.keys(place).toSorted());
     return {
       read: async (requested) => {
         this.valuesRead += requested.length;

@@ -1,6 +1,5 @@
 /** Combines the values of several series into one value, which does not depend on their order. */
-import { combineSeries, type Combiner } from '@ringwatch/metrics';
-import { Sum } from '@ringwatch/metrics/internal';
+import { combineSeries, Sum, type Combiner } from '@ringwatch/metrics';
 import { ExactSum } from './exact-sum.ts';
 
 /** Larger values are summed apart and scaled down, so that neither sum can overflow. */

@@ -6,9 +6,8 @@ import {
   type BlockView,
   type Tombstone,
 } from '@ringwatch/history-blocks';
-import { intervalOf, type HostRecord } from '@ringwatch/partition';
-import { isFirstDeleted } from '@ringwatch/partition/internal/tombstones';
-import type { ReplicaView } from '@ringwatch/replica/internal';
+import { intervalOf, isFirstDeleted, type HostRecord } from '@ringwatch/partition';
+import type { ReplicaView } from '@ringwatch/replica';
 import { expiredUntil } from '../../model/expiry.ts';
 import { ceilHour } from '../../model/hours.ts';
 import { cachedLabelsOf } from '../../model/host-labels.ts';

@@ -1,6 +1,6 @@
 /** The stamps of a replica and its store. Cached data is valid only while they are unchanged. */
 import { randomUUID } from 'node:crypto';
-import type { History, ChangeReader } from '@ringwatch/replica/internal';
+import type { History, ChangeReader } from '@ringwatch/replica';
 
 const generationIds = new WeakMap<object, string>();
 

@@ -1,5 +1,5 @@
 import { Fault } from '@ringwatch/kernel';
-import type { History } from '@ringwatch/replica/internal';
+import type { History } from '@ringwatch/replica';
 import { expect, test, vi } from 'vitest';
 import { QueryBench, reportOf } from '../../query-bench.suite.ts';
 import { ENTRY_AGE_MS_MAX } from '../../runtime/cache-usage.ts';

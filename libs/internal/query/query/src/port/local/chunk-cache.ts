@@ -11,10 +11,9 @@
  *    use.
  */
 import type { Clock } from '@ringwatch/kernel';
-import { openChunk, splitChunks } from '@ringwatch/metrics';
-import type { WindowCache } from '@ringwatch/metrics/internal';
+import { openChunk, splitChunks, type WindowCache } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import type { History, ScanPart, ChangeReader } from '@ringwatch/replica/internal';
+import type { History, ScanPart, ChangeReader } from '@ringwatch/replica';
 import { LRUCache } from 'lru-cache';
 import { ENTRY_AGE_MS_MAX, type CacheUsage } from '../../runtime/cache-usage.ts';
 import { generationOf, storeStamp } from './cache-stamps.ts';

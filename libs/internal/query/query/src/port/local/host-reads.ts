@@ -3,9 +3,16 @@ import { HostScope } from '@ringwatch/access';
 import { HostKind, HostSource, HostStatus as WireStatus, type Host } from '@ringwatch/contracts';
 import { isSystemHost } from '@ringwatch/kernel';
 import { MetricSelection, type Labels } from '@ringwatch/metrics';
-import { intervalOf, labelsOf, latestOf, statusOf, type HostRecord } from '@ringwatch/partition';
-import { kindOf, wasNeverOnline } from '@ringwatch/partition/internal';
-import type { ReplicaView } from '@ringwatch/replica/internal';
+import {
+  intervalOf,
+  kindOf,
+  labelsOf,
+  latestOf,
+  statusOf,
+  wasNeverOnline,
+  type HostRecord,
+} from '@ringwatch/partition';
+import type { ReplicaView } from '@ringwatch/replica';
 import { isPseudoHost } from '@ringwatch/samples';
 import { compareHostIds } from '../../model/scan-order.ts';
 import {

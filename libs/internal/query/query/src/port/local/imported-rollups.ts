@@ -1,11 +1,18 @@
 /** Copies the selected series out of a host's rollup pages, without decoding them. */
 import { Fault } from '@ringwatch/kernel';
 import type { Schema } from '@ringwatch/metrics';
-import type { HostRecord } from '@ringwatch/partition';
-import { isFirstDeleted } from '@ringwatch/partition/internal/tombstones';
-import { isReadable, sampleRollupsOf, type SampleRollupStore } from '@ringwatch/replica/internal';
-import type { PageRange, StoredPage, StoredPages } from '@ringwatch/samples';
-import { DAY_MS, HOUR_MS, pagesByDay, REPORT_JOBS, RollupPage } from '@ringwatch/samples/internal';
+import { isFirstDeleted, type HostRecord } from '@ringwatch/partition';
+import { isReadable, sampleRollupsOf, type SampleRollupStore } from '@ringwatch/replica';
+import {
+  DAY_MS,
+  HOUR_MS,
+  pagesByDay,
+  REPORT_JOBS,
+  RollupPage,
+  type PageRange,
+  type StoredPage,
+  type StoredPages,
+} from '@ringwatch/samples';
 import type { TimeRange } from '../../model/expiry.ts';
 import { HOUR_SECONDS } from '../../model/hours.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';

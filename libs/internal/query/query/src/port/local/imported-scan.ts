@@ -3,9 +3,8 @@
  */
 import type { Schema } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import type { SamplePart, Scan, ScanPart, ReplicaReader } from '@ringwatch/replica/internal';
-import type { SampleSeries } from '@ringwatch/samples';
-import { firstMsFrom, samplesWithin } from '@ringwatch/samples/internal';
+import type { SamplePart, Scan, ScanPart, ReplicaReader } from '@ringwatch/replica';
+import { firstMsFrom, samplesWithin, type SampleSeries } from '@ringwatch/samples';
 import type { Expiry } from '../../model/expiry.ts';
 import type { RollupPart } from '../../model/rollup-request.ts';
 import { sortHosts } from '../../model/scan-order.ts';

@@ -1,7 +1,6 @@
 import type { Clock } from '@ringwatch/kernel';
 import type { HostRecord } from '@ringwatch/partition';
-import type { Missing } from '@ringwatch/replica';
-import type { ReplicaReader, ReplicaView } from '@ringwatch/replica/internal';
+import type { Missing, ReplicaReader, ReplicaView } from '@ringwatch/replica';
 import type { Expiry } from '../../model/expiry.ts';
 import type { FragmentQuery, FragmentResult } from '../fragment-batch.ts';
 import type { RunSealedQuery } from '../sealed-batch.ts';

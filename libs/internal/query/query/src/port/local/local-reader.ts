@@ -1,7 +1,6 @@
 /** The read port over the replicas of this process. Reads run on the main thread, in short time slices. */
 import { Fault, type Clock } from '@ringwatch/kernel';
-import type { Missing } from '@ringwatch/replica';
-import type { ReplicaReader } from '@ringwatch/replica/internal';
+import type { Missing, ReplicaReader } from '@ringwatch/replica';
 import { expiryOf, withRollupsSince } from '../../model/expiry.ts';
 import { Pacer } from '../../runtime/pacer.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../partition-reader.ts';

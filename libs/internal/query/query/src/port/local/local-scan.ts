@@ -1,7 +1,12 @@
 /** The scan of partitions that this broker hosts. It runs on the main thread and only copies bytes. */
 import type { HostRecord } from '@ringwatch/partition';
-import { MissingParts } from '@ringwatch/replica';
-import type { HostPart, Scan, ScanPart, ReplicaReader } from '@ringwatch/replica/internal';
+import {
+  MissingParts,
+  type HostPart,
+  type ReplicaReader,
+  type Scan,
+  type ScanPart,
+} from '@ringwatch/replica';
 import { expiredGaps, expiredUntil, type Expiry } from '../../model/expiry.ts';
 import { isRollupUse, sizeOfRollups } from '../../model/rollup-request.ts';
 import { sortHosts } from '../../model/scan-order.ts';

@@ -1,7 +1,6 @@
 /** The read `reports`, which returns a few whole reports of each host, with their labels and schemas. */
 import { MetricSelection, type Report } from '@ringwatch/metrics';
-import { MissingParts, type RangeAnswer } from '@ringwatch/replica';
-import type { RowReader } from '@ringwatch/replica/internal';
+import { MissingParts, type RangeAnswer, type RowReader } from '@ringwatch/replica';
 import { packReports } from '../packed-reports.ts';
 import type { HostRange, RangeResult, ReportsBatch, ReportsRequest } from '../report-batch.ts';
 import type { LocalRead } from './local-read.ts';

@@ -1,4 +1,4 @@
-import type { History } from '@ringwatch/replica/internal';
+import type { History } from '@ringwatch/replica';
 import { expect, test, vi } from 'vitest';
 import { DAY, minutely, TypedBench } from '../../consumers/typed/typed-bench.suite.ts';
 import { ask, reportOf } from '../../query-bench.suite.ts';

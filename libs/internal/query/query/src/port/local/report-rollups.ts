@@ -1,17 +1,20 @@
 /** Reads the selected series of the hourly rollups of a host's reports. */
-import { metricName, MetricSelection, STATS, type Schema, type SummarisedHour } from '@ringwatch/metrics';
 import {
   createRowRollup,
+  metricName,
+  MetricSelection,
   readRow,
+  STATS,
   upgradeSeriesKey,
   type BlockHint,
   type Rollup,
-} from '@ringwatch/metrics/internal';
+  type Schema,
+  type SummarisedHour,
+} from '@ringwatch/metrics';
 import { labelsOf, type HostRecord } from '@ringwatch/partition';
 import { METRIC_NAME } from '@ringwatch/promql';
-import type { HourSpan } from '@ringwatch/replica';
-import { isReadable } from '@ringwatch/replica/internal';
-import { HOUR_MS, REPORT_JOB } from '@ringwatch/samples/internal';
+import { isReadable, type HourSpan } from '@ringwatch/replica';
+import { HOUR_MS, REPORT_JOB } from '@ringwatch/samples';
 import { mayEqualAlias } from '../../model/alias-selector.ts';
 import { expiredUntil, type TimeRange } from '../../model/expiry.ts';
 import { targetLabels } from '../../model/host-labels.ts';

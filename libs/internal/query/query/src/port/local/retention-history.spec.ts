@@ -1,6 +1,5 @@
-import { controlEntry, PartitionState } from '@ringwatch/partition';
-import type { RetentionEntry } from '@ringwatch/partition/internal';
-import type { ReplicaView } from '@ringwatch/replica/internal';
+import { controlEntry, PartitionState, type RetentionEntry } from '@ringwatch/partition';
+import type { ReplicaView } from '@ringwatch/replica';
 import { expect, test } from 'vitest';
 import { expiredGaps, expiryOf } from '../../model/expiry.ts';
 import { RetentionHistory } from './retention-history.ts';

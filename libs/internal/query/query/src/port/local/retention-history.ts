@@ -1,7 +1,7 @@
 /** The retention settings that a broker has had, so that queries know what expired under earlier settings. */
 import { compileGlob } from '@ringwatch/kernel';
-import { findRule, type RetentionRules } from '@ringwatch/partition/internal';
-import type { ReplicaView } from '@ringwatch/replica/internal';
+import { findRule, type RetentionRules } from '@ringwatch/partition';
+import type { ReplicaView } from '@ringwatch/replica';
 import { findExpiredRange, replaceRetention, type PastRetention } from '../../model/expiry.ts';
 
 /** The retention of the hosts that match a glob. The first matching rule applies. */

@@ -2,15 +2,15 @@
 import { createHash } from 'node:crypto';
 import { HostScope } from '@ringwatch/access';
 import { xxh32 } from '@ringwatch/hash-ring';
-import { hasReports } from '@ringwatch/partition/internal';
-import type { Missing } from '@ringwatch/replica';
+import { hasReports } from '@ringwatch/partition';
 import {
   HistoryCheck,
   REVISION_SECONDS,
   type History,
+  type Missing,
   type ReplicaReader,
-} from '@ringwatch/replica/internal';
-import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+} from '@ringwatch/replica';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { expiredUntil, type TimeRange } from '../../model/expiry.ts';
 import { REVISION_WINDOWS_MAX, type RevisionsBatch, type RevisionsRequest } from '../revision-batch.ts';
 import { generationOf, storeStamp } from './cache-stamps.ts';

@@ -1,8 +1,7 @@
 /** The read `rollups`: each host's hourly rollups wherever they are usable, and the ranges to scan. */
 import { MetricSelection, type SummarisedHour } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import type { HourSpan, Missing } from '@ringwatch/replica';
-import { HistoryCheck, type ReplicaReader } from '@ringwatch/replica/internal';
+import { HistoryCheck, type HourSpan, type Missing, type ReplicaReader } from '@ringwatch/replica';
 import { expiredUntil, rollupsSince, type TimeRange } from '../../model/expiry.ts';
 import { DAY_SECONDS, HOUR_SECONDS, ROLLUP_SECONDS } from '../../model/hours.ts';
 import type { HoursPiece, Piece, SummaryBatch, SummaryRequest } from '../summary-batch.ts';

@@ -8,8 +8,13 @@ import { blockViewOf } from '@ringwatch/history-blocks';
 import { toFault } from '@ringwatch/kernel';
 import type { Schema } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import { MissingParts, type Missing } from '@ringwatch/replica';
-import { causeOfFailure, type Scan, type ReplicaReader } from '@ringwatch/replica/internal';
+import {
+  causeOfFailure,
+  MissingParts,
+  type Missing,
+  type ReplicaReader,
+  type Scan,
+} from '@ringwatch/replica';
 import {
   expiredGaps,
   expiredUntil,

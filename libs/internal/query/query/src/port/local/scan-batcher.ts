@@ -1,10 +1,8 @@
 /** Packs the parts of a scan into batches that are cheap to send: two flat arrays and a few small objects. */
-import { isFromFuture } from '@ringwatch/kernel/internal/future';
-import { chunkSchemaHash, type Schema } from '@ringwatch/metrics';
-import { upgradeSeriesKey } from '@ringwatch/metrics/internal';
+import { isFromFuture } from '@ringwatch/kernel';
+import { chunkSchemaHash, upgradeSeriesKey, type Schema } from '@ringwatch/metrics';
 import { intervalOf, type HostRecord } from '@ringwatch/partition';
-import type { Missing } from '@ringwatch/replica';
-import type { HostPart, RowRun } from '@ringwatch/replica/internal';
+import type { HostPart, Missing, RowRun } from '@ringwatch/replica';
 import { cachedLabelsOf } from '../../model/host-labels.ts';
 import { sizeOfRollups, type RollupPart } from '../../model/rollup-request.ts';
 import type { SeriesFilter } from '../../model/series-filter.ts';

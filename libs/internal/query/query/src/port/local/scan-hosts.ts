@@ -1,9 +1,8 @@
 /** Chooses the hosts of a partition whose reports, and whose imported series, a scan must read. */
 import { HostScope } from '@ringwatch/access';
-import type { HostRecord } from '@ringwatch/partition';
-import { hasReports } from '@ringwatch/partition/internal';
+import { hasReports, type HostRecord } from '@ringwatch/partition';
 import { compileMatcher } from '@ringwatch/promql';
-import type { Scan, ReplicaView } from '@ringwatch/replica/internal';
+import type { Scan, ReplicaView } from '@ringwatch/replica';
 import { cachedLabelsOf, targetLabels } from '../../model/host-labels.ts';
 import { importHostsOf, reportHostsOf, sampleHostsOf, type HostIds } from '../../model/selector-hosts.ts';
 import type { SeriesFilter } from '../../model/series-filter.ts';

@@ -1,7 +1,7 @@
 /** The read `sealed`, which passes its request to the query thread. */
 import { Fault } from '@ringwatch/kernel';
-import type { ReplicaView } from '@ringwatch/replica/internal';
-import { hourStartMs } from '@ringwatch/samples/internal';
+import type { ReplicaView } from '@ringwatch/replica';
+import { hourStartMs } from '@ringwatch/samples';
 import type { SealedBatch, SealedRequest } from '../sealed-batch.ts';
 import { usableViewOf } from './block-reads.ts';
 import type { LocalRead } from './local-read.ts';

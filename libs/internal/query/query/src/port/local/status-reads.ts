@@ -1,7 +1,6 @@
 /** The read `partitions`, which returns the status of one replica of each partition. */
 import type { MetricMetadata } from '@ringwatch/samples';
-import type { AppliedRetention } from '@ringwatch/partition/internal';
-import type { SeriesDeletionRecord } from '@ringwatch/partition/internal/tombstones';
+import type { AppliedRetention, SeriesDeletionRecord } from '@ringwatch/partition';
 import type { PartitionStatus, StatusBatch, StatusRequest } from '../status-batch.ts';
 import type { LocalRead } from './local-read.ts';
 

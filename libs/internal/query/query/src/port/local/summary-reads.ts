@@ -1,7 +1,7 @@
 /** The read `summaries`: window summaries wherever they are usable, and the remaining ranges to scan. */
 import { MetricSelection, type SummarisedHosts } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import type { DerivedReader, HistoryTarget } from '@ringwatch/replica/internal';
+import type { DerivedReader, HistoryTarget } from '@ringwatch/replica';
 import type { Piece, SummaryBatch, SummaryRequest, WindowPiece } from '../summary-batch.ts';
 import { hostsOf, selectedWidth } from './host-reads.ts';
 import type { LocalRead } from './local-read.ts';

@@ -1,6 +1,5 @@
 /** A rule's query at another broker, and the server side of it. The transport is `RuleService.RunQuery`. */
-import type { RuleSample, RunRuleQuery } from '@ringwatch/alerting';
-import type { Expansion, RuleQuery, RuleQueryResult } from '@ringwatch/alerting/internal';
+import type { Expansion, RuleQuery, RuleQueryResult, RuleSample, RunRuleQuery } from '@ringwatch/alerting';
 import type { ReadFrame } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import type { Histogram } from '@ringwatch/promql/internal/histograms';

@@ -1,5 +1,5 @@
 /** The rules of routing that differ between the kinds of read. */
-import { REVISION_SECONDS } from '@ringwatch/replica/internal';
+import { REVISION_SECONDS } from '@ringwatch/replica';
 import type { BatchCompleteness } from '../batch-completeness.ts';
 import { packReports } from '../packed-reports.ts';
 import type { ReadKind, Reads } from '../partition-reader.ts';

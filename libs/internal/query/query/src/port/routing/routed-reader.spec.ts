@@ -2,8 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReadRequest, StreamMetricsEvent } from '@ringwatch/contracts';
 import { parseSelector } from '@ringwatch/promql';
-import type { Missing } from '@ringwatch/replica';
-import type { ReplicaReader } from '@ringwatch/replica/internal';
+import type { Missing, ReplicaReader } from '@ringwatch/replica';
 import { describe, expect, test } from 'vitest';
 import { seedCount } from '../../../../../../../tools/services/seeds.mjs';
 import { readHostPage } from '../../consumers/typed/host-listings.ts';

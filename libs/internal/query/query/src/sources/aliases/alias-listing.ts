@@ -1,8 +1,8 @@
 /** The aliases in listings. A listing omits an alias if a stored series hides it at the end of the range. */
-import { EXPORTER_ALIASES } from '@ringwatch/metrics/internal';
+import { EXPORTER_ALIASES } from '@ringwatch/metrics';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { withLabels } from '@ringwatch/promql/internal';
-import { ownerOfSeries } from '@ringwatch/samples/internal';
+import { ownerOfSeries } from '@ringwatch/samples';
 import {
   ALIASES_OFF_MATCHERS,
   aliasSelectorsOf,

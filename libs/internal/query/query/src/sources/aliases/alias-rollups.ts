@@ -2,9 +2,9 @@
  * Carries rollups through the translation to aliases. Each rollup is represented by a sample in the middle of
  * its hour, and belongs to the alias that keeps this sample.
  */
-import type { ExporterAlias } from '@ringwatch/metrics/internal';
+import type { ExporterAlias } from '@ringwatch/metrics';
 import type { Series } from '@ringwatch/promql';
-import { HOUR_MS, hourStartMs, type Rollup } from '@ringwatch/samples/internal';
+import { HOUR_MS, hourStartMs, type Rollup } from '@ringwatch/samples';
 import { joinSeries, type KeyedSeries, type RolledSeries } from '../../model/rolled-series.ts';
 
 type Convert = NonNullable<ExporterAlias['convert']>;

@@ -1,6 +1,6 @@
 /** The times at which a series is present, and the removal of such times from another series. */
 import type { Series } from '@ringwatch/promql';
-import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import type { RolledSeries } from '../../model/rolled-series.ts';
 
 /** Unix milliseconds: fromMs <= time < toMs. */

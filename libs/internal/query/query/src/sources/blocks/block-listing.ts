@@ -7,7 +7,7 @@ import {
   type Resolution,
   type Segment,
 } from '@ringwatch/history-blocks';
-import { HOUR_MS } from '@ringwatch/samples/internal';
+import { HOUR_MS } from '@ringwatch/samples';
 import { upReachMs } from '../../model/up.ts';
 import { isListingFull } from '../listings.ts';
 import type { ListedSeries, Listing, ListRequest, SourceRead } from '../source.ts';

@@ -1,8 +1,8 @@
 /** Reads the hourly blocks for the hosts whose samples have expired, and reports what they cannot serve. */
 import { toRollups, toSummaries, type BlockSeries, type LiveBlock } from '@ringwatch/history-blocks';
 import { STATS } from '@ringwatch/metrics';
-import { evictedGap } from '@ringwatch/replica/internal';
-import { DAY_MS, dayStartMs, HOUR_MS, type Rollup } from '@ringwatch/samples/internal';
+import { evictedGap } from '@ringwatch/replica';
+import { DAY_MS, dayStartMs, HOUR_MS, type Rollup } from '@ringwatch/samples';
 import { expiredGaps, intersect, rolledHours, rollupsSince, type TimeRange } from '../../model/expiry.ts';
 import { estimateFirstValues, readHour } from '../../model/rolled-series.ts';
 import { beforeFirstRollup, kindOfReported, supportOf, type RollupUse } from '../../model/rollup-request.ts';

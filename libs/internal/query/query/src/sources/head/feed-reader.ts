@@ -1,6 +1,5 @@
 /** Applies the feed to the heads of the partitions. Hot path, in the query thread. */
-import type { SeriesKey } from '@ringwatch/metrics';
-import { upgradeSeriesKey } from '@ringwatch/metrics/internal';
+import { upgradeSeriesKey, type SeriesKey } from '@ringwatch/metrics';
 import { parseStoredKey } from '../../model/host-labels.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';
 import { Operation, type FeedBatch, type FeedEvent, type OriginEvent } from './feed-protocol.ts';

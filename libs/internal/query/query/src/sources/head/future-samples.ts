@@ -2,7 +2,7 @@
  * The samples that an origin received while the clock was ahead. The head omits them, because all current
  * samples would otherwise arrive out of order. A query that reaches them scans the origin.
  */
-import { SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
+import { SKEW_MS_MAX } from '@ringwatch/kernel';
 import type { TimeSpan } from '@ringwatch/series-index';
 
 export class FutureSamples {

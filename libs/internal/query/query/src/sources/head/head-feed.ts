@@ -7,7 +7,7 @@
  *    or blocks are adopted.
  */
 import type { Clock, Logger } from '@ringwatch/kernel';
-import type { RetainedEntry, ChangeReader } from '@ringwatch/replica/internal';
+import type { RetainedEntry, ChangeReader } from '@ringwatch/replica';
 import type { RetentionHistory } from '../../port/local/retention-history.ts';
 import type { HostedPartitions, ReadBarrier } from '../../port/read-barrier.ts';
 import type { Barrier, FeedBatch, FeedCommand } from './feed-protocol.ts';

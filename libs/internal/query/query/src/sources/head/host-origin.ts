@@ -1,6 +1,5 @@
 /** The reports or the imported series of one host in the head, and the partition that holds them. */
-import type { SeriesKey } from '@ringwatch/metrics';
-import { SOURCE_COMPLETE_METRIC } from '@ringwatch/metrics/internal';
+import { SOURCE_COMPLETE_METRIC, type SeriesKey } from '@ringwatch/metrics';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { Origin, PartitionHead } from '@ringwatch/series-index';
 import { expiredUntil, expiryOf, type HostRetention } from '../../model/expiry.ts';

@@ -1,7 +1,6 @@
 /** The imported series of one host in a span of time, as verified pages. A series is decoded on demand. */
 import type { Schema } from '@ringwatch/metrics';
-import type { SampleSeries } from '@ringwatch/samples';
-import { firstAfter, VerifiedPage } from '@ringwatch/samples/internal';
+import { firstAfter, VerifiedPage, type SampleSeries } from '@ringwatch/samples';
 import type { Samples, TimeSpan } from '@ringwatch/series-index';
 import { unflushedSeries, type ImportedPart } from '../../port/imported-part.ts';
 import { JoinedSamples } from './joined-samples.ts';

@@ -3,7 +3,7 @@
  * is left to later sources.
  */
 import type { Labels } from '@ringwatch/promql';
-import { PART_LABEL } from '@ringwatch/samples/internal';
+import { PART_LABEL } from '@ringwatch/samples';
 import { listValues, type Steps } from '@ringwatch/series-index';
 import { upReachMs } from '../../model/up.ts';
 import { isListingFull } from '../listings.ts';

@@ -1,5 +1,5 @@
 /** Joins the parts of one series, as `mergeSeries` does. Hot path. */
-import { inTimeOrder } from '@ringwatch/samples/internal';
+import { inTimeOrder } from '@ringwatch/samples';
 import type { Samples } from '@ringwatch/series-index';
 
 interface JoinedTimes {

@@ -1,14 +1,14 @@
 /** Turns the applied entries of one replica into the feed. It runs on the main thread and only copies. */
-import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
+import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel';
 import type { Block, Schema } from '@ringwatch/metrics';
-import { intervalOf, ReportStatus, type HostRecord } from '@ringwatch/partition';
-import type { SampleGroup, SeriesTable } from '@ringwatch/partition/internal';
 import {
-  acceptedGroups,
-  deletedHosts,
-  type RetainedEntry,
-  type ChangeReader,
-} from '@ringwatch/replica/internal';
+  intervalOf,
+  ReportStatus,
+  type HostRecord,
+  type SampleGroup,
+  type SeriesTable,
+} from '@ringwatch/partition';
+import { acceptedGroups, deletedHosts, type RetainedEntry, type ChangeReader } from '@ringwatch/replica';
 import { cachedLabelsOf } from '../../model/host-labels.ts';
 import type { RetentionHistory } from '../../port/local/retention-history.ts';
 import { findEarlyArrival, latestUpOf, newestOf } from '../../port/local/scan-batcher.ts';

@@ -2,7 +2,7 @@
  * Adds a staleness marker where a series of an agent has ended: at the first report that lacks the series
  * although its source is complete. Only instant selectors need the markers, so they are derived, not stored.
  */
-import { SOURCE_BY_METRIC } from '@ringwatch/metrics/internal';
+import { SOURCE_BY_METRIC } from '@ringwatch/metrics';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { firstAbove } from '@ringwatch/promql/internal';
 import type { SampleBuffer, Samples, TimeSpan } from '@ringwatch/series-index';

@@ -1,7 +1,7 @@
 /** Decodes the rollups that a scan has returned for a host, and attaches them to its series. */
 import { isCounter } from '@ringwatch/metrics';
 import type { Labels } from '@ringwatch/promql';
-import { HOUR_MS, mergeRollups, RollupPage, type Rollup } from '@ringwatch/samples/internal';
+import { HOUR_MS, mergeRollups, RollupPage, type Rollup } from '@ringwatch/samples';
 import { estimateFirstValues, readHour, type KeyedSeries } from '../../model/rolled-series.ts';
 import { ROW_CELLS, type RollupPart } from '../../model/rollup-request.ts';
 import type { ScanRequest } from '../../port/scan-batch.ts';

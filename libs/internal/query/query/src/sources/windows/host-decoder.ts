@@ -1,7 +1,6 @@
 /** Merges the chunks and rows of one host into columns, and keeps the winning row of each timestamp. */
 import { Fault } from '@ringwatch/kernel';
-import { chunkSchemaHash, justAfter, openChunk } from '@ringwatch/metrics';
-import { declaredRows } from '@ringwatch/metrics/internal';
+import { chunkSchemaHash, declaredRows, justAfter, openChunk } from '@ringwatch/metrics';
 import type { Missing } from '@ringwatch/replica';
 import { seriesLabels, targetLabels } from '../../model/host-labels.ts';
 import type { KeyedSeries } from '../../model/rolled-series.ts';

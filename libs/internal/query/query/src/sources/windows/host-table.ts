@@ -3,9 +3,8 @@
  *
  * Hot path. Rows nearly always arrive in time order, and are then decoded once, into their final place.
  */
-import type { Chunk } from '@ringwatch/metrics';
-import { ROWS_MAX } from '@ringwatch/metrics/internal';
-import { RowRank } from '@ringwatch/replica/internal';
+import { ROWS_MAX, type Chunk } from '@ringwatch/metrics';
+import { RowRank } from '@ringwatch/replica';
 
 interface TableMemory {
   /** The bytes that all columns of the table hold. */

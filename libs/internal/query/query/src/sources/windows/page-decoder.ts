@@ -3,10 +3,9 @@
  * are held in their stored form, and decoded for a few series at a time.
  */
 import { Fault } from '@ringwatch/kernel';
-import { declaredRows } from '@ringwatch/metrics/internal';
-import { mergeSeries, type SampleSeries, type StoredPage } from '@ringwatch/samples';
-import { decodePage } from '@ringwatch/samples/internal';
-import { ChunkTable } from '@ringwatch/top-k/internal';
+import { declaredRows } from '@ringwatch/metrics';
+import { decodePage, mergeSeries, type SampleSeries, type StoredPage } from '@ringwatch/samples';
+import { ChunkTable } from '@ringwatch/top-k';
 import type { TimeRange } from '../../model/expiry.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';
 import type { KeyedSeries } from '../../model/rolled-series.ts';

@@ -2,10 +2,9 @@
  * Runs a scan and decodes its hosts with the C++ kernels. A host whose rows share timestamps or
  * have many schemas goes to the TypeScript decoder, which merges rows and keeps short-lived series small.
  */
-import { chunkSchemaHash } from '@ringwatch/metrics';
-import { declaredRows, haveSameSchema } from '@ringwatch/metrics/internal';
+import { chunkSchemaHash, declaredRows, haveSameSchema } from '@ringwatch/metrics';
 import type { Labels } from '@ringwatch/promql';
-import { ChunkTable, type ChunkRun, type RowRun } from '@ringwatch/top-k/internal';
+import { ChunkTable, type ChunkRun, type RowRun } from '@ringwatch/top-k';
 import type { TimeRange } from '../../model/expiry.ts';
 import { seriesLabels, targetLabels } from '../../model/host-labels.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';

@@ -1,7 +1,7 @@
 /** A batch whose series share their timestamps, and stay in the kernel's memory until they are read. */
 import type { SeriesKey } from '@ringwatch/metrics';
 import type { SeriesTable } from '@ringwatch/promql';
-import type { ChunkTable, Condenser } from '@ringwatch/top-k/internal';
+import type { ChunkTable, Condenser } from '@ringwatch/top-k';
 import { seriesLabel, seriesLabels, targetLabels } from '../../model/host-labels.ts';
 import type { KeyedSeries } from '../../model/rolled-series.ts';
 import type { ScannedHost } from '../../port/scan-batch.ts';

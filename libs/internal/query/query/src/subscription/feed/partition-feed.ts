@@ -12,8 +12,7 @@
 import type { Applied, Cursor, SampleFilter, SubscribeEvent } from '@ringwatch/contracts';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import { decodeBlock, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
-import type { FeedCursor, FeedEvent } from '@ringwatch/replica';
-import type { SampleSelection, ReplicaReader } from '@ringwatch/replica/internal';
+import type { FeedCursor, FeedEvent, ReplicaReader, SampleSelection } from '@ringwatch/replica';
 import type { ReplicaAddress } from '../../port/routing/replica-choice.ts';
 import { untilSilent } from '../../port/routing/silence.ts';
 import { compileSelection } from './sample-selection.ts';

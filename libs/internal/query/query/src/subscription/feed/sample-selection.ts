@@ -4,8 +4,8 @@ import type { SampleFilter } from '@ringwatch/contracts';
 import { Fault, TokenBucket, type Clock } from '@ringwatch/kernel';
 import { compileFilter, encodeFrame, parseClientFrame, PATTERN_LENGTH_MAX } from '@ringwatch/live';
 import { parseSeriesKey, queriedSeriesKey } from '@ringwatch/metrics';
-import type { SampleSelection } from '@ringwatch/replica/internal';
-import { isPartKey, PART_LABEL, PART_LABEL_PROBLEM } from '@ringwatch/samples/internal';
+import type { SampleSelection } from '@ringwatch/replica';
+import { isPartKey, PART_LABEL, PART_LABEL_PROBLEM } from '@ringwatch/samples';
 
 /** The time per second that a broker spends on selecting samples, for all subscriptions and relays. */
 const BUDGET_MS_PER_SECOND = 250;

@@ -8,8 +8,8 @@ import {
   type GetMetricsRequest,
 } from '@ringwatch/contracts';
 import { FakeClock, MemoryLogger, settle } from '@ringwatch/kernel/fake';
-import { packAnswer, packValues, schemaOf, type Report } from '@ringwatch/metrics';
-import type { PartitionReplica } from '@ringwatch/replica/internal';
+import { packResponse, packValues, schemaOf, type Report } from '@ringwatch/metrics';
+import type { PartitionReplica } from '@ringwatch/replica';
 import { afterEach, expect, test } from 'vitest';
 import { HistoryCopy } from './history-copy.ts';
 
@@ -51,7 +51,7 @@ async function brokerWith(
     const [first, second] = timestamps.filter((timestamp) => timestamp >= start && timestamp < end);
     const reports = first === undefined ? [] : [reportAt(hostId, first)];
     return {
-      ...(packAnswer(reports) as Pick<GetMetricsReply, 'schemas' | 'chunks'>),
+      ...(packResponse(reports) as Pick<GetMetricsReply, 'schemas' | 'chunks'>),
       reports: [],
       nextStart: second,
       completeness: { partial: false, missing: [], stalenessMs: 0 },
@@ -201,7 +201,7 @@ test('a corrupt page is not written, and completed hosts are not copied again', 
 });
 
 test('the rate limit applies, and can be changed during a copy', async () => {
-  const bytes = packAnswer([reportAt('a', LOST_UNTIL)]).chunks[0]?.length as number;
+  const bytes = packResponse([reportAt('a', LOST_UNTIL)]).chunks[0]?.length as number;
   const slow = await copyFrom([await brokerWith(KEPT)], { bytesPerSecond: () => bytes });
   expect(slow.forMs).toBeGreaterThanOrEqual(3_000);
   const untilMs = clock.monotonicMs() + 2_000;

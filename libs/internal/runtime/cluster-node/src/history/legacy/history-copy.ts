@@ -27,10 +27,9 @@ import {
   type GetRollupsReply,
   type GetRollupsRequest,
 } from '@ringwatch/contracts';
-import { encodeBlock, unpackResponse, type Report } from '@ringwatch/metrics';
-import { causeOfGap } from '@ringwatch/metrics/internal';
+import { causeOfGap, encodeBlock, unpackResponse, type Report } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import type { PartitionReplica } from '@ringwatch/replica/internal';
+import type { PartitionReplica } from '@ringwatch/replica';
 import { pace } from '../copy-pace.ts';
 
 type FilledReplica = Pick<PartitionReplica, 'state' | 'flush' | 'reader' | 'backfill'>;

@@ -1,7 +1,6 @@
 /** The checks that let a caller delete its own copy of an object after a write to Redis. */
 import { sleep, type Clock } from '@ringwatch/kernel';
-import { redisFault } from '@ringwatch/redis-client';
-import { readReplication, type Replication } from '@ringwatch/redis-client/internal/replication';
+import { readReplication, redisFault, type Replication } from '@ringwatch/redis-client';
 import { bucketUnavailable } from '../bucket-fault.ts';
 import type { RedisFolder } from './redis-folder.ts';
 

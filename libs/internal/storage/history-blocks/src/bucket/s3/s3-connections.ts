@@ -5,9 +5,7 @@
 import { Agent, request, type ClientRequest, type IncomingMessage, type RequestOptions } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { urlToHttpOptions } from 'node:url';
-import type { Clock } from '@ringwatch/kernel';
-import { closeIdleSockets } from '@ringwatch/kernel/internal/socket-pool';
-import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
+import { closeIdleSockets, StallDetector, type Clock } from '@ringwatch/kernel';
 import { bucketUnavailable } from '../bucket-fault.ts';
 import type { S3Response } from './s3-response.ts';
 

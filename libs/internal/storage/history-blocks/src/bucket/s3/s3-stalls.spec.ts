@@ -2,8 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type RequestListener, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { FakeClock } from '@ringwatch/kernel/fake';
-import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
+import { DroppingProxy, FakeClock } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import { importWithBug } from '../../../../../../../tools/services/planted-bug.mjs';
 import { LARGE, readText } from '../bucket.suite.ts';

@@ -8,7 +8,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Report } from '@ringwatch/metrics';
 import { open, type RootDatabase } from 'lmdb';
-import { checkLmdbFile } from '../lmdb-file.ts';
+import { checkLmdbFile } from './lmdb-file.ts';
 
 const NAME = 'reports';
 const EXPIRIES = 'expiries';

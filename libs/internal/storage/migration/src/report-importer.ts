@@ -1,7 +1,13 @@
 /** Appends reports to the replicated log in batches, in order within each partition. */
 import { Fault } from '@ringwatch/kernel';
-import { Block, encodeBlock, keyBytesOf, type Report, type Selection } from '@ringwatch/metrics';
-import { upgradeReport } from '@ringwatch/metrics/internal';
+import {
+  Block,
+  encodeBlock,
+  keyBytesOf,
+  upgradeReport,
+  type Report,
+  type Selection,
+} from '@ringwatch/metrics';
 import { ReportStatus } from '@ringwatch/partition';
 
 /** The cluster that receives the reports. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { FakeClock, MemoryLogger } from './fake.ts';
-import { FollowedFiles } from './followed-files.ts';
+import { PolledFiles } from './polled-files.ts';
 
 /** Follows two files that are valid only if their contents are equal. */
 function followed() {
@@ -18,7 +18,7 @@ function followed() {
     return a as string;
   };
   const [clock, logger] = [new FakeClock(), new MemoryLogger()];
-  const files = new FollowedFiles({ paths, parse, clock, logger });
+  const files = new PolledFiles({ paths, parse, clock, logger });
   const look = async (): Promise<void> => {
     await clock.advance(1_000);
     await expect.poll(() => clock.pending, { interval: 1 }).toBeGreaterThan(0);

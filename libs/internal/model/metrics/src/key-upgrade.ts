@@ -6,9 +6,9 @@
  * 3. When several stored keys of a report become one key, the value of the canonical key wins, and otherwise
  *    the first value that is present.
  */
-import { packValues, valueAt, type Report } from '../report.ts';
-import { schemaOf, type Schema } from '../schema.ts';
-import { queriedSeriesKey } from '../series-key.ts';
+import { packValues, valueAt, type Report } from './report.ts';
+import { schemaOf, type Schema } from './schema.ts';
+import { queriedSeriesKey } from './series-key.ts';
 
 interface Conversion {
   readonly schema: Schema;

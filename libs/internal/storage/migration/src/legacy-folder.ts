@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
 import type { Report } from '@ringwatch/metrics';
-import { checkLmdbFile } from '@ringwatch/metrics-store/internal';
+import { checkLmdbFile } from '@ringwatch/metrics-store';
 import { readSnapshot } from './legacy-snapshot.ts';
 import { LogReplay, type ReplayedHost } from './log-replay.ts';
 import { segmentPaths } from './segment-log.ts';

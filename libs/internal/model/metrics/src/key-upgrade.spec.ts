@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.ts';
-import { LIMITS_CEILING } from '../limits.ts';
-import { packValues, toPlain, type Report } from '../report.ts';
-import { checkSchemaKeys, schemaOf } from '../schema.ts';
-import { MetricSelection } from '../select.ts';
+import { upgradeMetrics, upgradeReport, upgradeSeriesKey } from './key-upgrade.ts';
+import { LIMITS_CEILING } from './limits.ts';
+import { packValues, toPlain, type Report } from './report.ts';
+import { checkSchemaKeys, schemaOf } from './schema.ts';
+import { MetricSelection } from './select.ts';
 
 function stored(metrics: Record<string, number>): Report {
   const schema = schemaOf(Object.keys(metrics));

@@ -5,10 +5,10 @@ import { LeaderCheck } from '@ringwatch/ingest';
 import type { Clock, Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, RedisStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { Migration, type ImportTarget, type LegacyFolder } from '@ringwatch/migration';
-import type { ReplicaSet } from '../../hosting/replica-set.ts';
-import type { WriteRouter } from '../../routing/write-router.ts';
-import { storeFolderIn } from '../../store-switch/store-record.ts';
-import type { StorageConfig } from '../storage-options.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
+import type { WriteRouter } from '../routing/write-router.ts';
+import { storeFolderIn } from '../store-switch/store-record.ts';
+import type { StorageConfig } from './storage-options.ts';
 
 export interface StartMigrationOptions {
   readonly config: StorageConfig;

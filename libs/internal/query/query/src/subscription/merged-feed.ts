@@ -14,7 +14,7 @@ import {
   readPartitionFeed,
   type FeedSource,
   type PartitionEvent,
-} from '../feed/partition-feed.ts';
+} from './feed/partition-feed.ts';
 
 const STOPPED_RETRY_MS = 1_000;
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { encodeColumns, packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { open } from 'lmdb';
 import { expect, test } from 'vitest';
-import { EmbeddedStore } from '../embedded-store.ts';
+import { EmbeddedStore } from './embedded-store.ts';
 
 const schema = schemaOf(['load1']);
 const now = Math.floor(Date.now() / 1_000);

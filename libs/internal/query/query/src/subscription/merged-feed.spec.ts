@@ -1,11 +1,11 @@
 import { FakeClock, settle } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf } from '@ringwatch/metrics';
 import { reportsOf, type FeedEvent } from '@ringwatch/replica';
-import { PartitionBench } from '@ringwatch/replica/internal/fake';
+import { PartitionBench } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { soleSource } from '../feed-source.suite.ts';
+import { soleSource } from './feed-source.suite.ts';
 import { readMergedFeed } from './merged-feed.ts';
-import type { FeedSource } from '../feed/partition-feed.ts';
+import type { FeedSource } from './feed/partition-feed.ts';
 
 let benches: [PartitionBench, PartitionBench, PartitionBench];
 let stop: AbortController;

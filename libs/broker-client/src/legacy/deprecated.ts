@@ -1,5 +1,0 @@
-/** Previous names of renamed exports. */
-import type { HostSelector } from '../plain-host.ts';
-
-/** @deprecated Use {@link HostSelector}. */
-export type HostsWanted = HostSelector;

@@ -1,2 +1,0 @@
-export { listHints } from './open-receivers.ts';
-export { inspectReceiversFile, isReceiversFile } from './receivers-file.ts';

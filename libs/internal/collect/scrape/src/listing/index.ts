@@ -1,2 +1,0 @@
-export { TargetDirectory } from './target-directory.ts';
-export { TargetListing, type TargetList } from './target-listing.ts';
