@@ -1,4 +1,3 @@
-import { hasFeature } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
 
@@ -16,25 +15,20 @@ const RANKING = {
   warnings: ['broker b is down'],
 };
 
-/** Starts a broker per cluster version, and returns a function that runs `status` against the first. */
-async function setUp(versions: readonly number[], fields: object = {}) {
+/** Starts a broker, and returns a function that runs `status` against it. */
+async function setUp(fields: object = {}, load: object = RANKING) {
   const addresses: string[] = [];
-  for (const version of versions) {
-    const broker = await serve(({ pathname }) => {
-      if (pathname === '/api/v1/load') return hasFeature(version, 'loadRanking') ? RANKING : { status: 404 };
-      if (pathname !== '/api/v1/cluster') return { settings: { historyRetentionMs: 86_400_000 } };
-      const cluster = clusterAt(addresses);
-      const members = cluster.members.map((member, at) => ({ ...member, version: versions[at] }));
-      return { ...cluster, members, ...fields };
-    });
-    addresses.push(broker.address);
-  }
-  return async (...words: string[]) =>
-    (await ringwatch('--broker', addresses[0]!, 'status', ...words)).stdout;
+  const { address } = await serve(({ pathname }) => {
+    if (pathname === '/api/v1/load') return load;
+    if (pathname !== '/api/v1/cluster') return { settings: { historyRetentionMs: 86_400_000 } };
+    return { ...clusterAt(addresses), ...fields };
+  });
+  addresses.push(address);
+  return async (...words: string[]) => (await ringwatch('--broker', address, 'status', ...words)).stdout;
 }
 
 test('status lists the load as text that cannot forge a row, and --load has the whole query', async () => {
-  const status = await setUp([10]);
+  const status = await setUp();
   const output = await status();
   expect(output).toContain(
     'load in the last 5 min: 190 samples/s, 1,900 series\nincomplete: broker b is down\n',
@@ -45,11 +39,9 @@ test('status lists the load as text that cannot forge a row, and --load has the 
   expect(JSON.parse(await status('--json'))).toMatchObject({ version: 7, members: [{}], ranking: RANKING });
 });
 
-test('status asks an upgraded broker for the load, and still works without one', async () => {
-  const mixed = await setUp([9, 10]);
-  expect(await mixed()).toContain('1,900 series');
-  const old = await setUp([9, 9]);
-  expect(await old()).toMatch(/cannot rank the load: .* before 0\.4\.0; upgrade them\n[^]*all is well/);
+test('status still works if the load cannot be read', async () => {
+  const status = await setUp({}, { status: 500 });
+  expect(await status()).toMatch(/returned HTTP 500[^]*all is well/);
 });
 
 test.each([
@@ -58,6 +50,6 @@ test.each([
   [{ isOverdue: true }, 'last completed or first attempted 2 h ago (overdue, expected every 1 day)'],
 ])('status describes the backup %j', async (fields, line) => {
   const schedules = [{ destination: '/b', everyMs: 86_400_000, ageMs: 7_200_000, ...fields }];
-  const status = await setUp([10], { backups: { schedules } });
+  const status = await setUp({ backups: { schedules } });
   expect(await status()).toContain(`backup to /b: ${line}\n`);
 });

@@ -1,7 +1,6 @@
 /** Reads and formats the heaviest senders, hosts and queries of a cluster. */
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
-import { hasFeature } from '@ringwatch/kernel';
-import { asLines, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
+import { asLines, tableCell, type BrokerApi } from '@ringwatch/operator-client';
 import { table } from './cluster-view.ts';
 
 type Ranking = BrokerResponses['getLoad'];
@@ -11,18 +10,9 @@ const SUMMARY_TEXT_LENGTH = 60;
 const MORE = 'ringwatch status --load lists more, with whole query texts';
 const HIDDEN = 'senders and queries are hidden: they need the right operate, and read for all hosts';
 
-/** Asks another broker if the first runs an older release. @throws {Failure} */
+/** @throws {Failure} */
 export async function readLoad(api: BrokerApi): Promise<Ranking> {
-  try {
-    return (await api.request('GET', 'load')) as Ranking;
-  } catch (error) {
-    const members = await api.membersIfReadable();
-    const upgraded = members.filter(({ version }) => hasFeature(version, 'loadRanking'));
-    if (upgraded.length === members.length) throw error;
-    const other = upgraded.find(({ state }) => state === 'active');
-    if (other !== undefined) return (await api.member(other).request('GET', 'load')) as Ranking;
-    throw new Failure('cannot rank the load: the running brokers have a release before 0.4.0; upgrade them');
-  }
+  return (await api.request('GET', 'load')) as Ranking;
 }
 
 export function formatLoad(ranking: Ranking): string {

@@ -71,7 +71,6 @@ test('an active broker is silent after three seconds, and leaving and down take 
 test.each([
   ['leads', { leader: 'x' }],
   ['votes', { replicas: ['a', 'x'], wanted: ['x', 'a'] }],
-  ['follows', {}],
   ['arrives', { wanted: ['a', 'b', 'x'] }],
   ['leaves', { replicas: ['a', 'b', 'x'] }],
   ['leads', { leader: 'x', replicas: ['a', 'x'], wanted: ['a', 'b'] }],
@@ -80,10 +79,10 @@ test.each([
   expect(row?.duties).toEqual([duty]);
 });
 
-test('with partial placement, a broker follows only the partitions that it reports as open', () => {
+test('a broker follows only the partitions that it reports as open', () => {
   const replicas = [{ partition: 1, hosts: 0, logBytes: 0, snapshotBytes: 0, historyBytes: 0 }];
   const load = { brokers: [{ id: 'x', cpuCores: 0, logBytes: 0, replicas, moves: [] }], moves: [] };
-  const cluster = { ...clusterOf([member('x')], [partition({}), partition({})]), version: 7, load };
+  const cluster = { ...clusterOf([member('x')], [partition({}), partition({})]), load };
   expect(allOf('duties', cluster)).toEqual([['none', 'follows']]);
 });
 

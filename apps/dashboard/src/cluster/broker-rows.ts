@@ -1,6 +1,5 @@
 /** Converts the cluster status into one table row per broker. */
 import type { BrokerLoad, Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
-import { hasFeature } from '@ringwatch/kernel';
 import { naturalOrder } from '../format/natural-order.ts';
 import { type BrokerState, stateOf } from './cluster-health.ts';
 
@@ -27,7 +26,7 @@ export interface BrokerRow {
   readonly isClusterLeader: boolean;
   /** Indexed by partition number. */
   readonly duties: readonly Duty[];
-  /** Undefined if the broker did not respond, or runs an older release. */
+  /** Undefined if the broker did not respond. */
   readonly load: BrokerLoad | undefined;
 }
 
@@ -35,7 +34,7 @@ const NAME_CHARS = 8;
 
 /** Returns the rows sorted by address, which is stable across restarts. */
 export function brokerRows(cluster: Cluster): readonly BrokerRow[] {
-  const { members, partitions, leader, version } = cluster;
+  const { members, partitions, leader } = cluster;
   const hosts = hostsOf(partitions);
   const weights = members.reduce((sum, member) => sum + weightOf(member), 0);
   const rows = members.map((member): BrokerRow => {
@@ -43,8 +42,6 @@ export function brokerRows(cluster: Cluster): readonly BrokerRow[] {
     const ledHosts = hostsOf(partitions.filter((partition) => partition.leader === id));
     const load = cluster.load?.brokers.find((broker) => broker.id === id);
     const open = new Set(load?.replicas.map(({ partition }) => partition));
-    const hasReplica = (partition: number): boolean =>
-      !hasFeature(version, 'partialPlacement') || open.has(partition);
     return {
       id,
       name: brokerName(cluster, id),
@@ -55,14 +52,14 @@ export function brokerRows(cluster: Cluster): readonly BrokerRow[] {
       share: hosts === 0 ? undefined : ledHosts / hosts,
       targetShare: weights === 0 ? 0 : weightOf(member) / weights,
       isClusterLeader: id === leader,
-      duties: partitions.map((partition, number) => dutyOf(partition, id, hasReplica(number))),
+      duties: partitions.map((partition, number) => dutyOf(partition, id, open.has(number))),
       load,
     };
   });
   return rows.toSorted((a, b) => naturalOrder(a.address, b.address));
 }
 
-/** Falls back to a prefix of the id, because a cluster below version 8 has no names. */
+/** Falls back to a prefix of the id, for a member that has not announced its name. */
 export function brokerName({ members }: Cluster, id: string): string {
   return members.find((member) => member.id === id)?.name ?? id.slice(0, NAME_CHARS);
 }
