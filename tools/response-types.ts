@@ -32,7 +32,7 @@ async function readDocument(folder: string, openApi: string): Promise<OpenApiDoc
   const files = readdirSync(new URL(`../${folder}`, import.meta.url), { recursive: true, encoding: 'utf8' });
   const controllerFiles = files.filter((file) => file.endsWith('.controller.ts')).sort();
   const entry = `
-    import { routesOfControllers } from './libs/internal/runtime/service/src/routes/index.ts';
+    import { routesOfControllers } from './libs/internal/runtime/service/src/routes/declared-routes.ts';
     import { openApiDocument } from './${folder}/${openApi}';
     ${controllerFiles.map((file, index) => `import * as file${index} from './${folder}/${file}';`).join('')}
     const exported = [${controllerFiles.map((_, index) => `file${index}`).join()}].flatMap(Object.values);
