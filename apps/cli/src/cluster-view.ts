@@ -116,7 +116,7 @@ export function movesText({ members, load }: Cluster): string {
       nameOf(members, target),
       phase,
       bytesTotal === 0 ? '-' : `${formatBytes(bytesDone)} of ${formatBytes(bytesTotal)}`,
-      tableCell(problem ?? waitReason ?? ''),
+      problem ?? waitReason ?? '',
     ],
   );
   return rows.length === 0 ? '' : `\n${table([['partition', 'from', 'to', 'phase', 'copied', ''], ...rows])}`;
@@ -159,8 +159,9 @@ export function recoveryText(recovery: Recovery, members: Members, isDone = fals
   return lines.join('');
 }
 
-/** Formats rows as left-aligned columns. */
-export function table(rows: readonly string[][]): string {
+/** Formats rows as left-aligned columns. Cells may be untrusted text. */
+export function table(cells: readonly (readonly string[])[]): string {
+  const rows = cells.map((row) => row.map(tableCell));
   const widths = (rows[0] ?? []).map((_, column) =>
     rows.reduce((width, row) => Math.max(width, displayWidth(row[column] ?? '')), 0),
   );

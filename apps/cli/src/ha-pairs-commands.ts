@@ -1,6 +1,6 @@
 /** `ringwatch ha-pairs`: lists Prometheus HA pairs, and fails them over. */
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
-import { asLines, tableCell } from '@ringwatch/operator-client';
+import { asLines } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
@@ -38,7 +38,7 @@ function formatPairs({ settings, pairs }: Listing): string {
       const status = replicas.find((replica) => replica.name === name);
       const ages = [status?.seenMs, status?.newestMs, status?.upMs].map(formatAge);
       const cells = name === elected ? ['elected', ...ages, problem] : ['standby', ...ages, ''];
-      return [tableCell(pair), tableCell(name), ...cells];
+      return [pair, name, ...cells];
     });
   });
   return table([HEADER, ...rows]);

@@ -1,6 +1,6 @@
 /** `ringwatch join`: manages the join tokens and the enrolled machines of `ringwatch start --listen`. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
-import { asLines, tableCell } from '@ringwatch/operator-client';
+import { asLines } from '@ringwatch/operator-client';
 import { parseDuration } from '@ringwatch/promql';
 import { InvalidArgumentError, type Command } from 'commander';
 import { table } from './cluster-view.ts';
@@ -75,8 +75,8 @@ export function addJoinCommands(program: Command, { api, print }: CommandContext
 }
 
 function formatListing({ tokens, hosts }: Listing): string {
-  const tokenRows = tokens.map(({ id, state, expires }) => [id, state, tableCell(expires ?? 'never')]);
-  const hostRows = hosts.map(({ hostId, state }) => [tableCell(hostId), state]);
+  const tokenRows = tokens.map(({ id, state, expires }) => [id, state, expires ?? 'never']);
+  const hostRows = hosts.map(({ hostId, state }) => [hostId, state]);
   const tokenTable = table([['JOIN TOKEN', 'STATE', 'EXPIRES'], ...tokenRows]);
   return `${tokenTable}\n${table([['HOST', 'STATE'], ...hostRows])}`;
 }

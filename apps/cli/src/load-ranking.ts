@@ -1,6 +1,6 @@
 /** Reads and formats the heaviest senders, hosts and queries of a cluster. */
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
-import { asLines, tableCell, type BrokerApi } from '@ringwatch/operator-client';
+import { asLines, type BrokerApi } from '@ringwatch/operator-client';
 import { table } from './cluster-view.ts';
 
 type Ranking = BrokerResponses['getLoad'];
@@ -32,7 +32,7 @@ function formatRows(ranking: Ranking, rowsMax: number, textLengthMax: number): s
   const notes = [...warnings.map((warning) => `incomplete: ${warning}`), ...(showsClients ? [] : [HIDDEN])];
   const tables = [senderRows(ranking), hostRows(ranking), queryRows(ranking, textLengthMax)]
     .filter((rows) => rows.length > 1)
-    .map((rows) => table(rows.slice(0, 1 + rowsMax).map((row) => row.map(tableCell))));
+    .map((rows) => table(rows.slice(0, 1 + rowsMax)));
   return [asLines([`load in the last ${window}: ${totals}`, ...notes]), ...tables].join('\n');
 }
 

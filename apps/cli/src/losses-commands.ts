@@ -1,6 +1,5 @@
 /** `ringwatch losses`: lists and accepts permanent losses of history. */
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
-import { tableCell } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
@@ -34,10 +33,10 @@ function formatLosses({ losses }: Losses, emptyText: string): string {
   if (losses.length === 0) return `${emptyText}\n`;
   const rows = losses.map(({ cause, storage, until, isAccepted, detail }) => [
     cause,
-    tableCell(storage),
+    storage,
     new Date(until * 1_000).toISOString(),
     isAccepted ? 'yes' : 'no',
-    tableCell(detail),
+    detail,
   ]);
   return table([['CAUSE', 'STORAGE', 'UNTIL', 'ACCEPTED', 'DETAIL'], ...rows]);
 }

@@ -1,13 +1,7 @@
 /** The text output of `ringwatch config`. Reasons, authors and error details are untrusted text. */
 import { abbreviateList } from '@ringwatch/config-store';
 import { jsonDiff } from '@ringwatch/kernel/text';
-import {
-  asLines,
-  tableCell,
-  type Consumer,
-  type StoreStatus,
-  type SyncStatus,
-} from '@ringwatch/operator-client';
+import { asLines, type Consumer, type StoreStatus, type SyncStatus } from '@ringwatch/operator-client';
 import { table } from '../cluster-view.ts';
 
 /** The result of a command that writes: `response` for `--json`, and `lines` otherwise. */
@@ -16,10 +10,6 @@ export interface Outcome {
   readonly lines: readonly string[];
   /** The lines without the changed fields, if they include any. */
   readonly summary?: readonly string[];
-}
-
-export function formatTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  return table([header, ...rows].map((row) => row.map(tableCell)));
 }
 
 export function formatTime(atMs: number | undefined): string {
@@ -70,5 +60,5 @@ export function formatStatus(status: SyncStatus, consumers: readonly Consumer[])
     consumers.length === 0 ? 'consumers: none has reported' : '',
   ];
   const rows = consumers.map((one) => [one.role, one.name, one.state, describeConsumer(one)]);
-  return asLines(lines) + (rows.length === 0 ? '' : formatTable(['ROLE', 'NAME', 'STATE', 'DETAIL'], rows));
+  return asLines(lines) + (rows.length === 0 ? '' : table([['ROLE', 'NAME', 'STATE', 'DETAIL'], ...rows]));
 }

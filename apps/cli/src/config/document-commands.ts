@@ -18,7 +18,8 @@ import {
 import type { CommandContext } from '../command-context.ts';
 import { printWarnings } from '../confirm.ts';
 import { listChanges } from './change-lines.ts';
-import { diffLines, formatTable, formatTime, type Outcome } from './config-output.ts';
+import { table } from '../cluster-view.ts';
+import { diffLines, formatTime, type Outcome } from './config-output.ts';
 import { implicitDocument, readInherited } from './document-defaults.ts';
 import type { CurrentDocument } from './effective-document.ts';
 import { FILE_BYTES_MAX, formatDocument, formatOf, parseDocument } from './document-file.ts';
@@ -61,7 +62,7 @@ export async function listDocuments(api: ConfigApi, family: string | undefined, 
   const warnings = [...listed.warnings, ...describeMissing(listed)];
   for (const warning of warnings) process.stderr.write(asLines([`warning: ${warning}`]));
   const rows = documents.map((one) => [idOf(one), one.version, formatTime(one.atMs), one.by ?? '-']);
-  const text = formatTable(['DOCUMENT', 'VERSION', 'TIME', 'AUTHOR'], rows);
+  const text = table([['DOCUMENT', 'VERSION', 'TIME', 'AUTHOR'], ...rows]);
   print({ documents, unreadable }, text + asLines(unreadable));
 }
 
@@ -131,7 +132,7 @@ export async function showHistory(api: ConfigApi, id: DocumentId, print: Print):
   const rows = versions.map(({ version, atMs, by = '-', value, reason = '' }) => {
     return [version, formatTime(atMs), by, value === undefined ? 'delete' : 'put', reason];
   });
-  print({ versions }, formatTable(['VERSION', 'TIME', 'AUTHOR', 'ACTION', 'REASON'], rows));
+  print({ versions }, table([['VERSION', 'TIME', 'AUTHOR', 'ACTION', 'REASON'], ...rows]));
 }
 
 function findVersion(id: DocumentId, versions: readonly HistoryRecord[], version?: string): HistoryRecord {

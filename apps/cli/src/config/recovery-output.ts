@@ -1,7 +1,7 @@
 /** The previews of `ringwatch config refill` and `merge`. */
 import type { RecoveryItem, Verdict } from '@ringwatch/config-store/internal';
 import { asLines, idOf } from '@ringwatch/operator-client';
-import { formatTable } from './config-output.ts';
+import { table } from '../cluster-view.ts';
 import { isAvailable, type CollectedSource } from './saved-sources.ts';
 
 /** An item after config-sync has validated it. `overwrite` replaces a stored document on request. */
@@ -33,7 +33,7 @@ export function formatSources(sources: readonly CollectedSource[]): string {
   );
   const remedy =
     faults.length === 0 ? [] : ['--gateway names gateways, and --from reads the data folder of a process.'];
-  return formatTable(['SOURCE', 'DOCUMENTS', 'LAST CONTACT'], rows) + asLines([...faults, ...remedy]);
+  return table([['SOURCE', 'DOCUMENTS', 'LAST CONTACT'], ...rows]) + asLines([...faults, ...remedy]);
 }
 
 /** Omits the documents that need no decision: equal documents, and tombstones. */
@@ -46,7 +46,7 @@ export function formatItems(items: readonly CheckedItem[], nowMs: number): strin
     formatHolders(item.sources),
     describeAction(item),
   ]);
-  return formatTable(['DOCUMENT', 'WRITTEN', 'SOURCE', 'ACTION'], rows);
+  return table([['DOCUMENT', 'WRITTEN', 'SOURCE', 'ACTION'], ...rows]);
 }
 
 function formatHolders([first = '', ...rest]: readonly string[]): string {

@@ -4,7 +4,7 @@ import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { asLines, EXIT, Failure, plural, showProgress } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
 import type { CommandContext } from '../command-context.ts';
-import { formatTable } from '../config/config-output.ts';
+import { table } from '../cluster-view.ts';
 import type { DeletionFlags } from '../confirm.ts';
 import { gatewayOf, gatewayOption, requestGateway, type GatewayFlags } from '../query/gateway-flag.ts';
 import { deleteDashboards } from './dashboard-deletion.ts';
@@ -55,7 +55,7 @@ async function listDashboards(flags: GatewayFlags, { api, print }: CommandContex
   const listing = await requestGateway<GatewayResponses['listDashboards']>(gateway, 'GET', 'dashboards');
   const dashboards = listing.dashboards.map((one) => ({ ...one, url: dashboardUrl(gateway, one.key) }));
   const rows = dashboards.map(({ key, title, tags, url }) => [key, title, tags.join(',') || '-', url]);
-  print({ dashboards }, formatTable(['KEY', 'TITLE', 'TAGS', 'URL'], rows));
+  print({ dashboards }, table([['KEY', 'TITLE', 'TAGS', 'URL'], ...rows]));
 }
 
 async function importDashboards(

@@ -88,7 +88,7 @@ function tableOf(hosts: readonly Host[]): string {
     const time = new Date(findLastSeen(host) * 1_000).toISOString().replace(/\.\d+Z$/, 'Z');
     const pairs = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
     const state = retiredAt === undefined ? status : `${status}, retired`;
-    return [hostId, state, time, pairs.join(', ')].map(tableCell);
+    return [hostId, state, time, pairs.join(', ')];
   });
   return table([['host', 'status', 'last seen', 'labels'], ...rows]);
 }

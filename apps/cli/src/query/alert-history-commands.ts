@@ -1,6 +1,6 @@
 /** `ringwatch alerts history` and `ringwatch alerts deliveries`. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
-import { asLines, tableCell } from '@ringwatch/operator-client';
+import { asLines } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -60,7 +60,7 @@ function formatHistory({ periods, stepSeconds }: History): string {
     const { alertname = '-', severity = '-', instance = '-', ...others } = labels;
     const pairs = Object.entries(others).map((pair) => pair.join('='));
     const cells = [timeText(start), isFiring ? 'firing' : timeText(end), severity, alertname, instance];
-    return [...cells, pairs.join(' ')].map(tableCell);
+    return [...cells, pairs.join(' ')];
   });
   const heading = ['start', 'end', 'severity', 'alert', 'host', 'labels'];
   return `${table([heading, ...rows])}times are accurate to ${stepSeconds} s\n`;
@@ -71,7 +71,7 @@ function formatDeliveries({ deliveries }: Deliveries): string {
     ({ time, receiver, group, firing, resolved, isDelivered, problem, attempts }) => {
       const verdict = isDelivered ? 'sent' : `failed${attempts > 1 ? ` ${attempts} times` : ''}`;
       const outcome = problem === undefined ? verdict : `${verdict}: ${problem}`;
-      return [timeText(time), receiver, group, String(firing), String(resolved), outcome].map(tableCell);
+      return [timeText(time), receiver, group, String(firing), String(resolved), outcome];
     },
   );
   return table([['time', 'receiver', 'group', 'firing', 'resolved', 'outcome'], ...rows]);

@@ -143,7 +143,7 @@ function tableOf(alerts: readonly Alert[]): string {
       since,
       annotations['summary'] || annotations['description'] || annotations['message'],
     ];
-    return cells.map((cell) => tableCell(cell ?? '-'));
+    return cells.map((cell) => cell ?? '-');
   });
   return table([['state', 'severity', 'alert', 'host', 'since', 'summary'], ...rows]);
 }

@@ -57,7 +57,7 @@ function formatChanges({ series, compared }: Changes): string {
   const rows = series.map(({ score, kind, before, during, isRate, labels }) => {
     const { __name__: name = '', ...others } = labels;
     const values = [before, during].map((value) => formatValue(value, isRate));
-    return [score.toFixed(1), kind, ...values, tableCell(formatSeriesKey(name, others))];
+    return [score.toFixed(1), kind, ...values, formatSeriesKey(name, others)];
   });
   return table([['score', 'change', 'before', 'during', 'series'], ...rows]);
 }

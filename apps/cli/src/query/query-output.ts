@@ -8,21 +8,16 @@ import {
   seriesOfResult,
   type QueryData,
 } from '@ringwatch/kernel/text';
-import { tableCell } from '@ringwatch/operator-client';
 import { table } from '../cluster-view.ts';
 
 export function tableText(data: QueryData): string {
   const series = seriesOfResult(data);
   const names = labelColumns(series);
   const rows = series.flatMap((one) => {
-    const cells = labelValues(one.metric, names).map(tableCell);
-    return listSamples(one, formatHistogram).map(([seconds, value]) => [
-      ...cells,
-      isoTime(seconds),
-      tableCell(value),
-    ]);
+    const cells = labelValues(one.metric, names);
+    return listSamples(one, formatHistogram).map(([seconds, value]) => [...cells, isoTime(seconds), value]);
   });
-  return table([resultHeader(names).map(tableCell), ...rows]);
+  return table([resultHeader(names), ...rows]);
 }
 
 function isoTime(seconds: number): string {

@@ -146,7 +146,7 @@ function hintAtHost({ tests }: LabelFilter): void {
 function tableOf(silences: readonly Silence[]): string {
   const rows = silences.map(({ id, state, matchers, hosts, start, end, author, comment }) => {
     const scope = hosts.includes('*') ? '' : ` on ${hosts.join(', ')}`;
-    return [id, state, matchers + scope, timeText(start), timeText(end), author, comment].map(tableCell);
+    return [id, state, matchers + scope, timeText(start), timeText(end), author, comment];
   });
   return table([['id', 'state', 'matchers', 'start', 'end', 'author', 'comment'], ...rows]);
 }

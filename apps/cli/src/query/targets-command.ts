@@ -95,7 +95,7 @@ function cellsOf({
     health === 'unknown'
       ? ['-', '-']
       : [`${ageSeconds} s ago`, `${Math.round(lastScrapeDuration * 1_000)} ms`];
-  return [health, scrapePool, scrapeUrl, agent, ...timing, lastError].map((cell) => tableCell(cell));
+  return [health, scrapePool, scrapeUrl, agent, ...timing, lastError];
 }
 
 function labelsText(labels: Labels): string {

@@ -111,10 +111,6 @@ function tableOf(response: TopResponse): string {
     Math.abs(value) < 10 ** SIGNIFICANT_DIGITS
       ? Number(value.toPrecision(SIGNIFICANT_DIGITS))
       : Math.round(value);
-  const rows = response.hosts.map(({ hostId, value }, i) => [
-    `${i + 1}`,
-    tableCell(hostId),
-    `${rounded(value)}`,
-  ]);
+  const rows = response.hosts.map(({ hostId, value }, i) => [`${i + 1}`, hostId, `${rounded(value)}`]);
   return table([['rank', 'host', response.function], ...rows]);
 }

@@ -7,7 +7,6 @@ import {
   EXIT,
   Failure,
   plural,
-  tableCell,
   unixSeconds,
   type BrokerApi,
   type ConfigSyncFlags,
@@ -114,7 +113,7 @@ const isoTime = (timeMs: number): string => new Date(timeMs).toISOString().repla
 function firingRow({ labels: all, value, firedAtMs, resolvedAtMs }: Firing): string[] {
   const { alertname: _, ...labels } = all;
   const resolved = resolvedAtMs === undefined ? 'still firing' : isoTime(resolvedAtMs);
-  return [isoTime(firedAtMs), resolved, value, tableCell(formatLabels(labels))];
+  return [isoTime(firedAtMs), resolved, value, formatLabels(labels)];
 }
 
 function previewText({ name, stepMs, firings, failures, warnings }: RulePreview): string {

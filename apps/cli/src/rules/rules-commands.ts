@@ -1,6 +1,6 @@
 /** `ringwatch rules`: manages alerting and recording rules. */
 import { builtInRule } from '@ringwatch/alerting';
-import { asLines, tableCell, type ConfigSyncFlags } from '@ringwatch/operator-client';
+import { asLines, type ConfigSyncFlags } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -86,7 +86,7 @@ function listRules(stored: StoredRules, print: Print): void {
   const rows = rules.map((rule) => {
     const { key, group, labels, state, origin, isRecording, name, file = '-' } = rule;
     const cells = [key, group, labels['severity'] ?? '-', state, origin, isRecording ? name : '-', file];
-    return (needsName(rule) ? [...cells, name] : cells).map(tableCell);
+    return needsName(rule) ? [...cells, name] : cells;
   });
   const broken = rules.flatMap((rule) =>
     rule.broken === undefined ? [] : [`${titleByKey(rule)}: ${rule.broken}`],
