@@ -29,7 +29,7 @@ export function applyEdit(text, { file, find, replace }) {
     find
       .trim()
       .split(/\s+/)
-      .map(escaped)
+      .map((word) => RegExp.escape(word))
       .join(String.raw`\s+`),
     'g',
   );
@@ -39,8 +39,4 @@ export function applyEdit(text, { file, find, replace }) {
     throw new Error(`${file} has ${found.length} matches, expected 1, for: ${find.trim()}`);
   }
   return text.slice(0, match.index) + replace + text.slice(match.index + match[0].length);
-}
-
-function escaped(word) {
-  return word.replaceAll(/[\\^$.*+?()[\]{}|]/g, String.raw`\$&`);
 }

@@ -1,6 +1,7 @@
 /**
- * The time zones of the template function `tz`. Offsets come from `Intl`, which knows neither abbreviations
- * such as JST nor daylight saving time. Those come from the system's zone files (RFC 8536), if it has them.
+ * The time zones of the template function `tz`. Offsets come from `Temporal`, which knows neither
+ * abbreviations such as JST nor daylight saving time. Those come from the system's zone files (RFC 8536), if
+ * it has them.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +16,6 @@ interface Transition extends Period {
 const ZONE_FOLDER = '/usr/share/zoneinfo';
 /** A name may come from a label, and must not leave the folder. */
 const NAME = /^[A-Z][\w+/-]{1,63}$/;
-const OFFSET = /GMT([+-])(\d\d):(\d\d)(?::(\d\d))?/;
 const CACHED_MAX = 128;
 const HEADER_BYTES = 44;
 const COUNTS_OFFSET = 20;
@@ -32,27 +32,24 @@ export function findZone(name: string): TimeZone | undefined {
 }
 
 export function loadZone(name: string, folder: string): TimeZone | undefined {
-  const format = NAME.test(name) ? openFormat(name) : undefined;
-  if (format === undefined) return undefined;
+  if (!NAME.test(name) || !isKnownZone(name)) return undefined;
   const transitions = readTransitions(join(folder, name));
   const periodAt = (unixMs: number): Period => {
-    const [, sign = '+', hours = '00', minutes = '00', seconds = '00'] =
-      OFFSET.exec(format.format(unixMs)) ?? [];
-    const size = Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds);
-    const offsetSeconds = sign === '-' ? -size : size;
+    const time = Temporal.Instant.fromEpochMilliseconds(Math.floor(unixMs)).toZonedDateTimeISO(name);
+    const offsetSeconds = time.offsetNanoseconds / 1e9;
     // A file need not list future transitions, so the latest period with this offset stands for them.
     const period = transitions.findLast((one) => one.atMs <= unixMs && one.offsetSeconds === offsetSeconds);
-    return period ?? { offsetSeconds, abbreviation: sign + hours + minutes, isDst: false };
+    return period ?? { offsetSeconds, abbreviation: time.offset.slice(0, 6).replace(':', ''), isDst: false };
   };
   return { name, periodAt };
 }
 
-function openFormat(timeZone: string): Intl.DateTimeFormat | undefined {
+function isKnownZone(name: string): boolean {
   try {
-    return new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
+    Temporal.Instant.fromEpochMilliseconds(0).toZonedDateTimeISO(name);
+    return true;
   } catch {
-    // The caller reports the unknown name.
-    return undefined;
+    return false;
   }
 }
 

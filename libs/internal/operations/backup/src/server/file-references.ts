@@ -88,7 +88,7 @@ export async function rewriteReferences(
 /** The YAML tree keeps lines but not offsets, so the value is searched from its line on. */
 function replaceValue(text: string, { line, written, target }: FileReference): string {
   const lines = text.split(/(?<=\n|\r(?!\n))/);
-  const literal = written.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
+  const literal = RegExp.escape(written);
   const value = new RegExp(String.raw`(?<=[\s[,:])(?:[>|][+-]?\s+)?(['"]?)${literal}\1(?=[\s,\]}]|$)`);
   const rest = lines.splice(line - 1).join('');
   return lines.join('') + rest.replace(value, () => JSON.stringify(target));
