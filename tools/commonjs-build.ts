@@ -19,6 +19,9 @@ interface Manifest {
 /** Node itself loads the entry point of a worker thread, which may use top-level `await`. */
 const WORKER_SUBPATH = './worker';
 
+/** Dependencies that have only ES modules. The CommonJS build includes the parts that it uses. */
+const INLINED = /^(@exodus\/bytes|jsonc-parser)(\/|$)/;
+
 /** Writes a `.cjs` file beside each module in `folder`. @returns the changed fields of its package.json. */
 export async function addCommonJsBuild(folder: string, manifest: Manifest): Promise<object> {
   const modules: string[] = [];
@@ -29,12 +32,15 @@ export async function addCommonJsBuild(folder: string, manifest: Manifest): Prom
     cwd: folder,
     input: modules,
     platform: 'node',
-    external: (id) => !id.startsWith('.') && !isAbsolute(id),
+    external: (id) => !id.startsWith('.') && !isAbsolute(id) && !INLINED.test(id),
+    resolve: { modules: [join(import.meta.dirname, '../node_modules')] },
+    // The debug comments would name the folder of the checkout.
+    experimental: { attachDebugInfo: 'none' },
     output: {
       dir: dist,
       format: 'cjs',
       strict: true,
-      entryFileNames: '[name].cjs',
+      entryFileNames: ({ name }) => `${name.replace(/^.*node_modules\//, 'inlined/')}.cjs`,
       // A module finds its worker's file by a relative path.
       preserveModules: true,
       preserveModulesRoot: dist,

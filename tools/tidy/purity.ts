@@ -13,7 +13,15 @@ const CORES =
 const PROJECTS_WITH_ENVIRONMENT = ['service', 'testing', 'e2e'];
 
 /** Modules without side effects. */
-const PURE_MODULES = new Set(['node:crypto', 'node:zlib', 'node:buffer', 'node:util', 're2js']);
+const PURE_MODULES = new Set([
+  'node:crypto',
+  'node:zlib',
+  'node:buffer',
+  'node:util',
+  '@exodus/bytes/encoding-lite.js',
+  'jsonc-parser',
+  're2js',
+]);
 const IMPURE_GLOBALS = new Set([
   'setTimeout',
   'setInterval',

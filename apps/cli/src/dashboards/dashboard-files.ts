@@ -9,11 +9,12 @@ import {
   readDashboardFile,
   type DashboardFile,
 } from '@ringwatch/dashboards';
+import { Fault } from '@ringwatch/kernel';
+import { decodeText } from '@ringwatch/kernel/text';
 import { Failure } from '@ringwatch/operator-client';
 import { glob } from 'tinyglobby';
 
 const FILES_MAX = 10_000;
-const SNIFFED_BYTES = 1_024;
 
 /** A file that is named twice is listed once. A missing file is listed, so that reading it fails. */
 export async function findDashboardFiles(args: readonly string[]): Promise<string[]> {
@@ -51,16 +52,21 @@ async function findInFolder(folder: string): Promise<string[]> {
 async function isJsonFile(file: string): Promise<boolean> {
   const extension = extname(file).toLowerCase();
   if (extension !== '') return extension === '.json';
-  const start = await readStart(file, SNIFFED_BYTES).catch(() => undefined);
-  // An unreadable file is included, so that the import reports it. The pattern skips a byte order mark.
-  return start === undefined || /^[^!-~]*\{/.test(start.toString('latin1'));
+  // A file that is not text is skipped. An unreadable file is included, so that the import reports it.
+  return readText(file).then(
+    (text) => text.trimStart().startsWith('{'),
+    (error: unknown) => !(error instanceof Fault),
+  );
 }
 
+/** A file that cannot be read or decoded is included, so that the import reports it. */
 async function isManifest(file: string): Promise<boolean> {
   if (!/\.ya?ml$/i.test(file)) return false;
-  const start = await readStart(file, FILE_BYTES_MAX).catch(() => undefined);
-  // Without its zero bytes, UTF-16 has the same keywords.
-  return start === undefined || mayHoldDashboards(start.toString('latin1').replaceAll('\0', ''));
+  return readText(file).then(mayHoldDashboards, () => true);
+}
+
+async function readText(file: string): Promise<string> {
+  return decodeText(await readStart(file, FILE_BYTES_MAX), { source: file });
 }
 
 function readStart(file: string, bytesMax: number): Promise<Buffer> {

@@ -27,6 +27,11 @@ export function parseDocuments(
   { refusesWarnings, ...options }: Options & { refusesWarnings?: boolean },
 ): { documents: Document[]; errors: LineError[] } {
   const source = text.replaceAll(/\r\n?/g, '\n');
+  // YAML forbids NUL, but the library reads it as text. UTF-16 without a byte order mark is full of it.
+  if (source.includes('\0')) {
+    const line = source.split('\n').findIndex((each) => each.includes('\0')) + 1;
+    return { documents: [], errors: [invalid(line, 'found a NUL character; save the file as UTF-8')] };
+  }
   const { lineCounter = new LineCounter() } = options;
   const tokens = parseSyntax(source, lineCounter);
   if (tokens === undefined) {

@@ -64,7 +64,7 @@ function fileCases(address: string, choose: Choose): Case[] {
   ];
   const json = [
     `[{"Targets": ["${address}"], "LABELS": {"A": "b", "c": null}}, {}]`,
-    `[{"targets": [], "targets": ["${address}", null, ""], "labels": {"a": "caf\xe9"}}]`,
+    `[{"targets": [], "targets": ["${address}", null, ""], "labels": {"a": "café"}}]`,
   ];
   const toCase = (input: string, file: string): Case => ({
     kind: 'file',
@@ -73,7 +73,7 @@ function fileCases(address: string, choose: Choose): Case[] {
   });
   return [
     ...yaml.map((text) => toCase(text, tempFile(choose(['a.yml', 'a.YAML']), text))),
-    ...json.map((text) => toCase(text, tempFile('a.JSON', Buffer.from(text, 'latin1')))),
+    ...json.map((text) => toCase(text, tempFile('a.JSON', text))),
   ];
 }
 

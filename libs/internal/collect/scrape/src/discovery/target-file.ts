@@ -52,7 +52,7 @@ export async function parseTargetFile<T>(
   readChecks: ReadChecks<T> = refuseChecks,
 ): Promise<Discovery<T>> {
   const isJson = parsePath(path).ext.toLowerCase() === '.json';
-  const text = isJson ? decodeJson(bytes, path) : decodeText(bytes, { source: path });
+  const text = decodeText(bytes, { source: path });
   try {
     const [groups = null, ...others] = isJson
       ? [parseJson(text, { source: path, limits: JSON_LIMITS })]
@@ -116,17 +116,6 @@ const refuseChecks: ReadChecks<never> = ([group], { path }) => {
 /** Go's JSON decoder ignores the case of field names. */
 function withLowerCaseKeys(group: object): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(group).map(([key, value]) => [key.toLowerCase(), value]));
-}
-
-/** As in Go, a byte that is not UTF-8 becomes U+FFFD. */
-function decodeJson(bytes: Uint8Array, path: string): string {
-  try {
-    return decodeText(bytes, { source: path });
-  } catch (error) {
-    const text = new TextDecoder().decode(bytes);
-    if (!/^\s*\[\s*\{/.test(text)) throw error;
-    return text;
-  }
 }
 
 async function parseYaml(text: string, path: string): Promise<unknown[]> {

@@ -44,7 +44,7 @@ test.each([
   for (const form of [...forms, text.replaceAll('\n', '\r\n'), text.replaceAll('\n', '\r')])
     expect(await read(form, name)).toEqual(REPORTS);
   const windows = Buffer.from(text, 'latin1');
-  await expect(read(windows, name)).rejects.toThrow(/line [12], column \d+: .*Windows-1252.*--encoding/);
+  await expect(read(windows, name)).rejects.toThrow(/is not valid UTF-8; .*--encoding/);
   expect(await read(windows, name, { encoding: 'windows-1252' })).toEqual(REPORTS);
   await expect(read('', name)).rejects.toThrow('is empty');
 });

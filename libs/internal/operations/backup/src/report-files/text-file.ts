@@ -4,7 +4,7 @@ import process from 'node:process';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { TextStreamDecoder } from '@ringwatch/kernel/text';
+import { BOM_BYTES_MAX, createDecoder } from '@ringwatch/kernel/text';
 import type { Report } from '@ringwatch/metrics';
 import { Failure } from '@ringwatch/operator-client';
 
@@ -73,15 +73,16 @@ export async function* linesOf(file: string, options: ReadOptions): AsyncGenerat
  */
 export async function* textOf(file: string, { encoding }: ReadOptions): AsyncGenerator<string> {
   const source = sourceOf(file);
-  const decoder = new TextStreamDecoder({ source, encoding, remedy: ENCODING_REMEDY });
   try {
     const input = file === '-' ? process.stdin : createReadStream(file, { highWaterMark: READ_BYTES });
     const { head, all } = await peek<Buffer>(input, GZIP_MAGIC.length);
     const isGzip = Buffer.concat(head).subarray(0, GZIP_MAGIC.length).equals(GZIP_MAGIC);
     // An error of any stage also ends the iteration of the last stream.
     const bytes: AsyncIterable<Buffer> = isGzip ? pipeline(all, createGunzip(), () => undefined) : all;
-    for await (const chunk of bytes) yield decoder.write(chunk);
-    yield decoder.end();
+    const content = await peek(bytes, BOM_BYTES_MAX);
+    const decode = createDecoder(Buffer.concat(content.head), { source, encoding, remedy: ENCODING_REMEDY });
+    for await (const chunk of content.all) yield decode(chunk, { stream: true });
+    yield decode();
   } catch (error) {
     throw new Failure(
       error instanceof Fault ? error.detail : `cannot read ${source}: ${toFault(error).detail}`,

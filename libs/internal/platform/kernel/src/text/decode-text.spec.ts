@@ -1,12 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decodeText, TextStreamDecoder } from './decode-text.ts';
+import { BOM_BYTES_MAX, createDecoder, decodeText } from './decode-text.ts';
 
 const source = 'hosts.csv';
 const ENCODERS = {
   'UTF-8': (text: string) => Buffer.from(text),
   'UTF-8 with a BOM': (text: string) => Buffer.from(`\uFEFF${text}`),
-  'UTF-8 with two BOMs': (text: string) => Buffer.from(`\uFEFF\uFEFF${text}`),
   'UTF-16LE with a BOM': (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
   'UTF-16BE with a BOM': (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
 };
@@ -14,10 +13,11 @@ const anyText = fc.string({ unit: fc.constantFrom('a', '\n', 'ü', '漢', '😀'
 const chunkSize = fc.integer({ min: 1, max: 9 });
 
 function decodeInChunks(bytes: Buffer, size: number): string {
-  const decoder = new TextStreamDecoder({ source });
+  const decode = createDecoder(bytes.subarray(0, BOM_BYTES_MAX), { source });
   let text = '';
-  for (let at = 0; at < bytes.length; at += size) text += decoder.write(bytes.subarray(at, at + size));
-  return text + decoder.end();
+  for (let at = 0; at < bytes.length; at += size)
+    text += decode(bytes.subarray(at, at + size), { stream: true });
+  return text + decode();
 }
 
 test.each(Object.entries(ENCODERS))('%s decodes to the same text in chunks of any size', (_, encode) => {
@@ -29,24 +29,6 @@ test.each(Object.entries(ENCODERS))('%s decodes to the same text in chunks of an
   );
 });
 
-test('an invalid byte is located exactly in chunks of any size', () => {
-  fc.assert(
-    fc.property(anyText, fc.constantFrom(0xfc, 0xe4, 0x80), chunkSize, (before, byte, size) => {
-      const bytes = Buffer.concat([Buffer.from(before), Buffer.of(byte), Buffer.from('nchen')]);
-      const lines = before.split('\n');
-      const position = `line ${lines.length}, column ${(lines.at(-1) ?? '').length + 1}:`;
-      expect(() => decodeInChunks(bytes, size)).toThrow(position);
-    }),
-  );
-});
-
-test('Windows-1252 is refused with its line and encoding', () => {
-  const bytes = Buffer.from(`${'web-1\n'.repeat(5_000)}münchen-1\n`, 'latin1');
-  expect(() => decodeText(bytes, { source })).toThrow(
-    /hosts.csv is not valid UTF-8 at line 5001, column 2: .*Windows-1252.*save it as UTF-8/,
-  );
-});
-
 test('a named encoding is used unless the input has a BOM', () => {
   const options = { source, encoding: 'windows-1252' };
   expect(decodeText(Buffer.of(0x6d, 0xfc, 0x80), options)).toBe('mü€');
@@ -55,13 +37,13 @@ test('a named encoding is used unless the input has a BOM', () => {
 });
 
 test.each([
-  ['UTF-16LE text without a byte order mark', Buffer.from('{"a":1}', 'utf16le')],
-  ['UTF-16BE text without a byte order mark', Buffer.from('{"a":1}', 'utf16le').swap16()],
-  ['UTF-32', Buffer.from('fffe000061000000', 'hex')],
-  ['gzip', Buffer.from('1f8b0800', 'hex')],
-  ['Excel workbook', Buffer.from('504b03041400', 'hex')],
-  ['truncated', Buffer.from('host 漢').subarray(0, -1)],
-  ['not valid UTF-16LE at line 2', Buffer.from('\uFEFFa\n\uD800b', 'utf16le')],
-])('the refusal names the cause: %s', (cause, bytes) => {
-  expect(() => decodeText(bytes, { source })).toThrow(cause);
+  ['Windows-1252', Buffer.from('münchen-1\n', 'latin1'), 'UTF-8'],
+  ['gzip', Buffer.from('1f8b0800', 'hex'), 'UTF-8'],
+  ['a truncated character', Buffer.from('host 漢').subarray(0, -1), 'UTF-8'],
+  ['a lone surrogate', Buffer.from('\uFEFFa\n\uD800b', 'utf16le'), 'UTF-16LE'],
+])('%s is refused with the source and the remedy', (_, bytes, encoding) => {
+  const detail = `hosts.csv is not valid ${encoding}; save it as UTF-8`;
+  const fault = expect.objectContaining({ reason: 'malformed_utf8', detail });
+  expect(() => decodeText(bytes, { source })).toThrow(fault);
+  expect(() => decodeInChunks(bytes, 1)).toThrow(fault);
 });

@@ -1,6 +1,6 @@
 /** Readers and writers of untrusted text, for ringwatch's own packages, with no compatibility promise. */
 export { CSV_FORMULA, spreadsheetCell, textCell } from './csv-cells.ts';
-export { decodeText, TextStreamDecoder } from './decode-text.ts';
+export { BOM_BYTES_MAX, createDecoder, decodeText } from './decode-text.ts';
 export { ISO_TIME_EXAMPLE, parseIsoTime } from './iso-time.ts';
 export { DEFAULT_JSON_LIMITS, type JsonLimits } from './json-limits.ts';
 export { parseJson, parseJsonLines } from './parse-json.ts';

@@ -13,14 +13,14 @@ afterEach(() => void vi.restoreAllMocks());
 test.each([
   ['{\n  "a": 1,\n}', 'line 2, column 9: remove the trailing comma before "}"'],
   ['[1,\r\n2,]', 'line 2, column 2: remove the trailing comma before "]"'],
-  ['{"a":1 "b":2}', 'line 1, column 8: expected "," or "}"'],
+  ['{"a":1 "b":2}', 'line 1, column 8: expected ","'],
   ["{'a':1}", 'straight double quotes'],
   ['{“a”:1}', 'straight double quotes'],
   ['// note\n{}', 'JSON has no comments'],
-  ['{"a":NaN}', 'column 6: expected a value (JSON has no NaN or Infinity)'],
-  ['{"a":"C:\\dir"}', 'column 9: invalid escape'],
+  ['{"a":NaN}', 'column 6: expected a string in straight double quotes, a finite number'],
+  ['{"a":"C:\\dir"}', 'column 6: a string has an invalid escape'],
   ['{"a":', 'but the text ends'],
-  ['{}\n{}', 'line 2, column 1: a second value'],
+  ['{}\n{}', 'line 2, column 1: text follows the first value'],
   [' ', 'it is empty'],
   ['[{"a":{"__proto__":1}}]', 'reserved key __proto__'],
   ['{"\\u005f_proto__":1}', 'reserved key __proto__'],
@@ -29,7 +29,13 @@ test.each([
 });
 
 test('an error does not quote the input', () => {
-  expect(() => parseJson('{"key": s3cret}', { source })).toThrow(/column 9: expected a value$/);
+  const parse = (): unknown => parseJson('{"key": s3cret}', { source });
+  expect(parse).toThrow('column 9: expected a string');
+  expect(parse).not.toThrow('s3cret');
+});
+
+test('brackets that the depth check takes for a string do not overflow the stack', () => {
+  expect(() => parseJson(`["\n${'['.repeat(100_000)}"]`, { source })).toThrow('no closing quote');
 });
 
 test.each([

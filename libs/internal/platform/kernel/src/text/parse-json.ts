@@ -8,7 +8,7 @@
 import { Fault } from '../fault.ts';
 import { DEFAULT_JSON_LIMITS, findExceededLimit, type JsonLimits } from './json-limits.ts';
 import { findSyntaxError } from './json-syntax.ts';
-import { formatPosition, positionAfter } from './text-position.ts';
+import { positionAfter } from './text-position.ts';
 
 export interface JsonOptions {
   /** Names the input in errors: a path, or "the request body". */
@@ -104,7 +104,8 @@ function limitFault(
 }
 
 function locate(text: string, offset: number, { firstLine = 1 }: JsonOptions): string {
-  return formatPosition(positionAfter(text.slice(0, offset), { line: firstLine, column: 1 }));
+  const { line, column } = positionAfter(text.slice(0, offset), firstLine);
+  return `line ${line}, column ${column}`;
 }
 
 function refusal(reason: string, problem: string, options: JsonOptions): Fault {

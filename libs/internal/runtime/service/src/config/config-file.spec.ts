@@ -55,10 +55,10 @@ describe('a configuration file', () => {
     expect(await load(text)).toMatchObject(expected);
   });
 
-  it('reads byte order marks, UTF-16, every line ending, and legacy bytes in comments', async () => {
+  it('reads byte order marks, UTF-16 and every line ending', async () => {
     const text = '---\r\n# café\r\nlisten: a \rhttp-port: 1\r\n---\r\n';
     const utf16 = (): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
-    for (const content of [`\ufeff${text}`, utf16(), utf16().swap16(), Buffer.from(text, 'latin1')])
+    for (const content of [`\ufeff${text}`, utf16(), utf16().swap16()])
       expect(await load(content)).toMatchObject({ listen: 'a', httpPort: 1 });
   });
 
@@ -78,6 +78,7 @@ describe('a configuration file', () => {
     ['trusted-proxies: {a: b}', ':1: trusted-proxies: expected a list'],
     ['listen: a\n  b', ':1: listen: the value continues on the next line'],
     ['listen: “a”', ':1: listen: the value starts with a typographic quote'],
+    ['l\0i\0s\0t\0e\0n\0:\0 \0a\0', ':1: invalid YAML: found a NUL character; save the file as UTF-8'],
     ['label:\n\t- a', ':2: invalid YAML: indent with spaces'],
     ['listen: a\n---\nlisten: b', ':3: a second YAML document'],
     ['config: other.yaml', ':1: a configuration file cannot include another'],
@@ -91,7 +92,9 @@ describe('a configuration file', () => {
     expect(await load('', ['--config', folder])).toContain('it is a directory');
     expect(await load('#'.repeat(300_000))).toContain('limit of 262144 bytes');
     expect(await load(`label: ${'['.repeat(20_000)}`)).toContain('invalid YAML');
-    expect(await load(Buffer.from('\nlisten: é', 'latin1'))).toContain('line 2 is not valid utf-8');
+    expect(await load(Buffer.from('\nlisten: é', 'latin1'))).toContain(
+      `${path}: it is not valid UTF-8; save it as UTF-8`,
+    );
   });
 
   it('never prints a value, however its line is mistyped', async () => {

@@ -1,5 +1,7 @@
 /** Reads the file of `--config`: a YAML mapping whose keys are flag names without the leading dashes. */
 import { open } from 'node:fs/promises';
+import { Fault } from '@ringwatch/kernel';
+import { decodeText } from '@ringwatch/kernel/text';
 import { z } from 'zod';
 import { describeConfig, type ConfigField, type ConfigSchema } from './config-field.ts';
 import { readSources, splitList, type ConfigFile } from './config-source.ts';
@@ -43,10 +45,11 @@ export async function readConfigFile(
   if (typeof path !== 'string' || path === '' || help) return undefined;
   let text: string;
   try {
-    text = decode(await readBounded(path));
+    text = decodeText(await readBounded(path), { source: 'it' });
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException;
-    const fault = `cannot read the configuration file ${path}: ${READ_ERRORS[code] ?? message}`;
+    const cause = error instanceof Fault ? error.detail : (READ_ERRORS[code] ?? message);
+    const fault = `cannot read the configuration file ${path}: ${cause}`;
     return { entries: new Map(), faults: [fault] };
   }
   const { parseYamlSettings } = await import('./yaml-settings.ts');
@@ -64,18 +67,6 @@ async function readBounded(path: string): Promise<Buffer> {
   const bytes = Buffer.concat((await stream.toArray()) as Buffer[]);
   if (bytes.length > FILE_BYTES_MAX) throw new Error(`it exceeds the limit of ${FILE_BYTES_MAX} bytes`);
   return bytes;
-}
-
-function decode(bytes: Buffer): string {
-  const mark = bytes.toString('hex', 0, 2);
-  const encoding = mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8';
-  const text = new TextDecoder(encoding).decode(bytes);
-  // Bytes of a legacy encoding are harmless in a comment line.
-  const line = text
-    .split(/\r\n?|\n/)
-    .findIndex((each) => /^(?!\s*#).*\ufffd/.test(each) || each.includes('\0'));
-  if (line >= 0) throw new Error(`line ${line + 1} is not valid ${encoding}; save the file as UTF-8`);
-  return text;
 }
 
 function matchFields(path: string, settings: readonly Setting[], fields: readonly ConfigField[]): ConfigFile {

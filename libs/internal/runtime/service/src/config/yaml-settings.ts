@@ -46,6 +46,8 @@ export function parseYamlSettings(text: string): YamlSettings {
     settings: [],
     errors: [{ line: lineAt(offset), message }],
   });
+  if (source.includes('\0'))
+    return failure(source.indexOf('\0'), 'invalid YAML: found a NUL character; save the file as UTF-8');
   // Later syntax errors are usually consequences of the first.
   const [error] = documents.flatMap(({ errors }) => errors);
   const cause = error && findPasteError(source);

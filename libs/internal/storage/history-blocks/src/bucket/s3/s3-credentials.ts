@@ -67,13 +67,7 @@ function readText(file: string): string {
   if (!stats.isFile()) throw bucketUnavailable('it is not a regular file');
   if (stats.size > FILE_BYTES_MAX)
     throw bucketUnavailable(`it has ${stats.size} bytes (limit ${FILE_BYTES_MAX}); ${FORM}`);
-  const bytes = readFileSync(file);
-  try {
-    return decodeText(bytes, { source: file });
-  } catch {
-    // Keys are ASCII, so the encoding of a comment does not matter.
-    return bytes.toString('latin1');
-  }
+  return decodeText(readFileSync(file), { source: 'it' });
 }
 
 /** The AWS CLI prints the keys inside `AccessKey` or `Credentials`. */

@@ -10,6 +10,7 @@ import { LARGE, openForTest, readText } from '../bucket.suite.ts';
 import { S3Bucket } from './s3-bucket.ts';
 import { S3Signer } from './s3-signer.ts';
 
+const UPLOAD_BEGUN = '<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>';
 const s3Error = (code: string): string => `<Error><Code>${code}</Code></Error>`;
 /** Only a backoff has jitter, and therefore a fraction. */
 const isBackoff = (ms: number): boolean => !Number.isInteger(ms);
@@ -113,7 +114,7 @@ test('an error in the 200 response to the completion fails and aborts the upload
   const { bucket, requests } = await serve(({ url = '' }, response) => {
     response
       .setHeader('etag', '"1"')
-      .end(url.includes('uploads') ? '<UploadId>u</UploadId>' : s3Error('QuotaExceeded'));
+      .end(url.includes('uploads') ? UPLOAD_BEGUN : s3Error('QuotaExceeded'));
   });
   await expect(bucket.put('1/a', [LARGE])).rejects.toMatchObject({ code: 'resource_exhausted' });
   expect(requests.at(-1)).toBe('DELETE /b/1/a?uploadId=u');
@@ -174,7 +175,7 @@ test.each([
   const errors = Array.from({ length: failures }, () => s3Error(code));
   const { bucket } = await serve(({ method, url = '' }, response) => {
     if (method !== 'POST') response.setHeader('etag', '"1"').end();
-    else if (url.includes('uploads')) response.end('<UploadId>u</UploadId>');
+    else if (url.includes('uploads')) response.end(UPLOAD_BEGUN);
     else response.end(errors.pop() ?? '<CompleteMultipartUploadResult></CompleteMultipartUploadResult>');
   });
   expect(await bucket.put('1/a', [LARGE]).then(() => 'stored', String)).toContain(outcome);

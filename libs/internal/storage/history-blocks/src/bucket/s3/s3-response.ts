@@ -33,7 +33,7 @@ const TRANSIENT_CODE_STATUSES = new Map([
 
 /** Returns the code of an S3 error document. Its message is never shown, because it may quote keys. */
 export function errorCodeOf({ body }: S3Response): string | undefined {
-  const code = elementText(body.toString(), 'Code');
+  const code = elementText(body.toString(), 'Error', 'Code');
   return /^[\w.]{1,64}$/.test(code ?? '') ? code : undefined;
 }
 

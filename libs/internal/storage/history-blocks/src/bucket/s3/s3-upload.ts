@@ -47,7 +47,7 @@ async function putBytes(client: S3Client, request: Omit<S3Request, 'method'>): P
 
 async function beginUpload(client: S3Client, key: string): Promise<string> {
   const response = await client.send({ method: 'POST', key, query: { uploads: '' } });
-  const uploadId = elementText(response.body.toString(), 'UploadId');
+  const uploadId = elementText(response.body.toString(), 'InitiateMultipartUploadResult', 'UploadId');
   if (response.status !== 200 || uploadId === undefined) throw responseFault(response);
   return uploadId;
 }

@@ -1,9 +1,8 @@
-/** Reads the XML responses of S3, whose inner elements have no attributes and never contain themselves. */
+/** Reads the XML responses of S3. */
+import { EntityDecoder } from '@nodable/entities';
+import { XMLParser } from 'fast-xml-parser';
 import { bucketUnavailable } from '../bucket-fault.ts';
 import type { StoredObject } from '../bucket.ts';
-
-const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
-const ENTITY = /&(amp|lt|gt|quot|apos|#\d{1,6}|#x[\da-fA-F]{1,5});/g;
 
 export interface ListingPage {
   /** Each name is a whole key. */
@@ -12,12 +11,18 @@ export interface ListingPage {
   readonly next: string | undefined;
 }
 
-/** Returns the text of the first element `name`. */
-export function elementText(xml: string, name: string): string | undefined {
-  const [content] = findElements(xml, name);
-  return content?.replaceAll(ENTITY, (_, entity: string) => {
-    return ENTITIES[entity] ?? String.fromCodePoint(Number(entity.replace('#', '0')));
-  });
+const parser = new XMLParser({
+  ignorePiTags: true,
+  // A key or a token may look like a number, or end in a space.
+  parseTagValue: false,
+  trimValues: false,
+  // The default decoder leaves numeric references, such as MinIO's `&#34;`.
+  entityDecoder: new EntityDecoder(),
+});
+
+/** Returns the text of the element `name` inside the element `root`. */
+export function elementText(xml: string, root: string, name: string): string | undefined {
+  return childText(parseRoot(xml, root), name);
 }
 
 export function escapeXml(text: string): string {
@@ -26,29 +31,39 @@ export function escapeXml(text: string): string {
 
 /** @throws {Fault} `unavailable` unless `xml` is a complete listing. A web page is no empty listing. */
 export function parseListing(xml: string): ListingPage {
-  const objects = Array.from(findElements(xml, 'Contents'), (entry) => ({
-    name: elementText(entry, 'Key') ?? '',
-    bytes: Number(elementText(entry, 'Size') || NaN),
+  const listing = parseRoot(xml, 'ListBucketResult');
+  const objects = [child(listing, 'Contents') ?? []].flat().map((entry) => ({
+    name: childText(entry, 'Key') ?? '',
+    bytes: Number(childText(entry, 'Size') || NaN),
   }));
-  const isTruncated = elementText(xml, 'IsTruncated') === 'true';
-  const next = isTruncated ? (elementText(xml, 'NextContinuationToken') ?? '') : undefined;
+  const isTruncated = childText(listing, 'IsTruncated') === 'true';
+  const next = isTruncated ? (childText(listing, 'NextContinuationToken') ?? '') : undefined;
   const areValid = objects.every(
     ({ name, bytes }) => name !== '' && Number.isSafeInteger(bytes) && bytes >= 0,
   );
-  if (!xml.includes('</ListBucketResult>') || !areValid || next === '')
+  if (listing === undefined || !areValid || next === '')
     throw bucketUnavailable(
       'the response is not a ListObjectsV2 result; check that the endpoint serves the S3 API',
     );
   return { objects, next };
 }
 
-function* findElements(xml: string, name: string): Generator<string> {
-  const tag = `<${name}>`;
-  let start = xml.indexOf(tag);
-  while (start >= 0) {
-    const end = xml.indexOf(`</${name}>`, start);
-    if (end < 0) return;
-    yield xml.slice(start + tag.length, end);
-    start = xml.indexOf(tag, end);
+/** Returns undefined if `xml` is malformed or truncated, or has another root. */
+function parseRoot(xml: string, root: string): unknown {
+  // The parser accepts a truncated document.
+  if (!xml.includes(`</${root}>`)) return undefined;
+  try {
+    return child(parser.parse(xml), root);
+  } catch {
+    return undefined;
   }
+}
+
+function child(element: unknown, name: string): unknown {
+  return element instanceof Object ? (element as Record<string, unknown>)[name] : undefined;
+}
+
+function childText(element: unknown, name: string): string | undefined {
+  const text = child(element, name);
+  return typeof text === 'string' ? text : undefined;
 }
