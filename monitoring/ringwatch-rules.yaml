@@ -717,8 +717,7 @@ groups:
         annotations:
           summary: The agent on {{ $labels.instance }} cannot deliver its scraped samples
           description: The samples wait on disk until the buffer drops them. The check `samples` of the agent's /readyz
-            names the cause, such as a rate limit, a partition without a leader, or a missing `ringwatch
-            finalise`.
+            names the cause, such as a rate limit or a partition without a leader.
       - alert: RingwatchAgentSeriesOmitted
         expr: max by (job, instance) (agent_problem{kind="series_omitted"}) > 0
         for: 5m
@@ -913,20 +912,9 @@ groups:
             }}, such as {{ $labels.metric }}{{ end }}
           description: "The broker's log names the series and the reason. At a limit on series, memory or rate, brokers
             refuse histograms before floats: raise the limit, or lower histogramSchemaMax in brokers/settings,
-            which frees series after 15 minutes. For too many custom buckets, raise histogramBucketsMax. After
-            an upgrade of all brokers, run `ringwatch finalise`. To discard a histogram on purpose, add it to
-            dropSeries. The alert ends 5 minutes after the last loss."
-      - alert: RingwatchDeltaMetricsDropped
-        expr: time() - max by (job, sender, metric)
-          (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason="delta"}[1m])) < 300
-        labels:
-          severity: warning
-        annotations:
-          summary: OTLP metrics with delta temporality of sender {{ $labels.sender }} are not stored, such as {{
-            $labels.metric }}
-          description: 'They need cluster version 11: after an upgrade of all brokers, run `ringwatch finalise`. Until
-            then, set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative for the SDK, or add the
-            processor deltatocumulative to the Collector. The alert ends 5 minutes after the last loss.'
+            which frees series after 15 minutes. For too many custom buckets, raise histogramBucketsMax. To
+            discard a histogram on purpose, add it to dropSeries. The alert ends 5 minutes after the last
+            loss."
       - alert: RingwatchResourcesCollide
         expr: time() - max by (job, sender, metric)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason="resource_collision"}[1m])) <

@@ -100,6 +100,8 @@ broker:
   zoneSpread: preferred
   # A deleted pod serves this long before it gets SIGTERM, while proxies remove it from their endpoints.
   drainSeconds: 5
+  # Keeps the cluster version until "ringwatch finalise", so that an upgrade can be rolled back.
+  holdVersion: false
   # The Service ringwatch-ingest: type, labels, annotations, loadBalancerClass, loadBalancerSourceRanges,
   # externalTrafficPolicy and ipFamilyPolicy. dnsNames adds names to cert-manager's certificates.
   service: {}

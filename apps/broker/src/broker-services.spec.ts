@@ -94,7 +94,6 @@ describe('monitor', () => {
     expect((await monitor.listHosts(list)).completeness).toMatchObject(partial);
     const latest = await monitor.getLatest({ hostIds: [], metrics: [], after: '', limit: 0 });
     expect(latest.completeness).toMatchObject(partial);
-    expect(latest.completeness?.missingText).toBe('recent: partition 3 has stopped: its log is corrupt');
   });
 
   test('returns the latest report of each requested host once, with the requested metrics', async () => {

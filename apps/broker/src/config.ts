@@ -76,6 +76,10 @@ export const brokerConfig = z.object({
     60_000,
     'Time that a broker may stay down before its partitions are reassigned',
   ),
+  holdVersion: z
+    .boolean()
+    .default(false)
+    .describe('Keep the cluster version until "ringwatch finalise", so that an upgrade can be rolled back'),
   leaderBalanceIntervalMs: durationMsField(
     60_000,
     'Interval at which the write load is measured to balance partition leaders (0 turns balancing off)',

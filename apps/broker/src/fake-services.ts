@@ -50,7 +50,6 @@ export class FakeServices {
       replica: () => replica,
       writes: {
         stateOf: () => replica.state,
-        appliedIndexOf: () => replica.state.appliedIndex,
         submit: (_: number, selection: Selection) => replica.writer.submit(selection),
         deleteHost: async (hostId: string, by: string) => ({
           partition: 0,

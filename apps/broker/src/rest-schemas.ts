@@ -58,10 +58,6 @@ export const reportsAnswer = z
     applied: z
       .array(z.object({ partition, index: logIndex }))
       .meta({ description: 'Log positions at which the reports were applied' }),
-    logIndex: logIndex.meta({
-      description: 'Use applied. The sum of the applied indexes of all partitions; 0 when applied is empty',
-      deprecated: true,
-    }),
     items: z
       .array(
         z.object({
@@ -146,11 +142,6 @@ const settings = z.object({
   position: logIndex.optional().meta({ description: 'Control log position of the committed settings' }),
 });
 
-const summedIndex = logIndex.meta({
-  description: 'Use partitions. The sum over all partitions',
-  deprecated: true,
-});
-
 const backend = z.object({
   use: z.enum(['history', 'configuration', 'copy', 'config-sync']),
   kind: z.enum(['embedded', 'redis', 'consul', 's3', 'config-sync']),
@@ -230,9 +221,6 @@ export const statusAnswer = z
     hosts: count,
     log: z.object({
       id: z.string(),
-      firstIndex: summedIndex,
-      appliedIndex: summedIndex,
-      flushedIndex: summedIndex,
       sizeBytes: bytes,
       retainedBytes: bytes,
       unflushedBytes: bytes,
@@ -334,6 +322,10 @@ export const clusterAnswer = z
         }),
         zone: z.string(),
         weight: z.number().min(0),
+        holdsVersion: z
+          .boolean()
+          .optional()
+          .meta({ description: 'True while the broker keeps the cluster at its version' }),
         inMaintenance: z.boolean().meta({ description: 'True if the broker should lead no partition' }),
         version: count.meta({ description: 'Highest cluster version that the broker supports' }),
         lacksUntil: z.number().optional().meta({

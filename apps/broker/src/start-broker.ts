@@ -9,10 +9,10 @@ import {
   BackupAges,
   ClockGuard,
   ConsulDirectory,
-  recoverLocalPartitions,
   Recovery,
   restoreSnapshot,
   StoreMove,
+  takeOverPartitions,
   toIngestPartitions,
   watchDiskNeed,
   WriteAvailability,
@@ -157,7 +157,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const { channels, writes } = routing;
   const recovery = new Recovery({ nodeId, control, partitions, channels, others, clock, offlineMs });
   if (before !== undefined) {
-    await recoverLocalPartitions(partitions, (node) => node !== nodeId, { nodeId, clock });
+    await takeOverPartitions(partitions, { nodeId, clock });
     await clearFormerCluster();
   }
   await watchMigration(service, control, migration);

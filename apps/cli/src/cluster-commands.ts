@@ -92,7 +92,7 @@ function addLifecycleCommands(program: Command, context: CommandContext): void {
 
   program
     .command('finalise')
-    .description('enable new formats after all brokers are upgraded; older releases can then no longer join')
+    .description('end the hold of --hold-version and enable new formats; a rollback is then impossible')
     .action(async () => {
       const { version: before, members } = await api().cluster();
       const version = Math.min(...members.map((member) => member.version));

@@ -33,19 +33,28 @@ export function memberRows(
   nowMs: number,
   builds?: ReadonlyMap<string, Build | undefined>,
 ): readonly string[][] {
-  const rows = members.map(({ id, state, sinceMs, zone, weight, inMaintenance, addresses, problem }) => [
-    nameOf(members, id),
-    addresses['http'] ?? '-',
-    state,
-    sinceMs === 0 ? 'bootstrap' : ago(nowMs - sinceMs),
-    zone || '-',
-    String(weight),
-    String(partitions.filter(({ replicas }) => replicas.includes(id)).length),
-    String(partitions.filter((partition) => partition.leader === id).length),
-    ...(builds === undefined ? [] : [builds.get(id)?.version ?? '-', builds.get(id)?.commit ?? '-']),
-    ...(load === undefined ? [] : loadCells(load, id)),
-    [id === leader && 'control leader', inMaintenance && 'maintenance', problem].filter(Boolean).join(', '),
-  ]);
+  const rows = members.map(
+    ({ id, state, sinceMs, zone, weight, inMaintenance, holdsVersion, addresses, problem }) => [
+      nameOf(members, id),
+      addresses['http'] ?? '-',
+      state,
+      sinceMs === 0 ? 'bootstrap' : ago(nowMs - sinceMs),
+      zone || '-',
+      String(weight),
+      String(partitions.filter(({ replicas }) => replicas.includes(id)).length),
+      String(partitions.filter((partition) => partition.leader === id).length),
+      ...(builds === undefined ? [] : [builds.get(id)?.version ?? '-', builds.get(id)?.commit ?? '-']),
+      ...(load === undefined ? [] : loadCells(load, id)),
+      [
+        id === leader && 'control leader',
+        inMaintenance && 'maintenance',
+        holdsVersion && 'holds the version',
+        problem,
+      ]
+        .filter(Boolean)
+        .join(', '),
+    ],
+  );
   const head = ['broker', 'address', 'state', 'since', 'zone', 'weight', 'votes', 'leads'];
   if (builds !== undefined) head.push('version', 'commit');
   if (load !== undefined) head.push('replicas', 'disk', 'cpu');

@@ -345,10 +345,7 @@ test('the API is described in OpenAPI, with the schema and an example of each fa
       expect(Object.keys(variant?.properties ?? {}).length).toBeGreaterThan(1);
     const key = { brokers: 'settings', access: 'rules' }[family as string] ?? 'example';
     const written = await send('PUT', `/api/v1/config/${family}/${key}`, schema?.examples[0]);
-    // A valid bucket also needs the cluster version, and no broker runs here.
-    const expected =
-      family === 'buckets' ? { reason: 'cluster_version_unknown' } : { family, value: schema?.examples[0] };
-    expect(written.value).toMatchObject(expected);
+    expect(written.value).toMatchObject({ family, value: schema?.examples[0] });
   }
   expect(Object.keys(paths)).toContain('/api/v1/status');
 });

@@ -57,7 +57,7 @@ export const configSyncConfig = z.object({
   ...selfReportFields(),
   ...staleAccessFields(),
   brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
-    description: 'gRPC addresses of the brokers, for self-reports and the cluster version, host:port',
+    description: 'gRPC addresses of the brokers, for self-reports, host:port',
     defaultText: 'the brokers in Consul, if --consul-url is set',
   }),
 });

@@ -89,7 +89,6 @@ const rule = { expression: 'load1 > 8', severity: 'info' };
 test.each([
   [{ expression: 'load is high' }, 400, 'promql_invalid', /^expression: 1:6: /],
   [{ labels: { team: 'a {{ if }}' } }, 400, 'template_invalid', /^labels\.team: 1:9: /],
-  [{ group: 'web' }, 503, 'cluster_version_unknown', /knows no broker.*--brokers/],
 ])('a rule with %j is refused', async (fields, status, reason, detail) => {
   const response = await send('PUT', 'alert-rules/refused', { ...rule, ...fields });
   expect(response).toMatchObject({ status, reason, detail: expect.stringMatching(detail) });

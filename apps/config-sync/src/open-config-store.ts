@@ -7,8 +7,6 @@ import type { Logger } from '@ringwatch/kernel';
 import { parseSelector } from '@ringwatch/promql';
 import { refusePartMatchers } from '@ringwatch/samples';
 import type { ConsulLogin } from '@ringwatch/service';
-import type { Certificates } from '@ringwatch/tls';
-import { ClusterVersion } from './cluster-version.ts';
 import type { ConfigSyncConfig } from './config.ts';
 import { openSourceOfTruth, type OpenSourceOfTruth } from './open-source-of-truth.ts';
 
@@ -23,26 +21,16 @@ export interface OpenConfigStore extends OpenSourceOfTruth {
  * @throws {Fault} `failed_precondition` or `data_loss` if the embedded store cannot be opened.
  */
 export async function openConfigStore(
-  { redisUrl, dataDir, brokers }: ConfigSyncConfig,
+  { redisUrl, dataDir }: ConfigSyncConfig,
   login: ConsulLogin | undefined,
   logger: Logger,
-  certificates: Certificates | undefined,
 ): Promise<OpenConfigStore> {
   const snapshotPath = join(dataDir, 'snapshot');
   const source = await openSourceOfTruth({ dataDir, snapshotPath, login, logger });
-  const { kv, embedded, carryOver, sourceRecord } = source;
+  const { kv, carryOver, sourceRecord } = source;
   const copy = redisUrl === undefined ? undefined : new RedisCopy({ url: redisUrl, logger });
-  const version = new ClusterVersion({ brokers, consul: login, embedded, certificates });
   const alertRules = {
     check: checkRuleDocument,
-    isFinalised: () => version.has('extendedDocuments'),
-    hasRuleFiles: () => version.has('ruleFiles'),
-    hasDropRules: () => version.has('dropRules'),
-    hasPromotedAttributes: () => version.has('promotedAttributes'),
-    hasOtlpOptions: () => version.has('otlpOptions'),
-    hasHistograms: () => version.has('histograms'),
-    hasRollupRetention: () => version.has('rollupRetention'),
-    hasBuckets: () => version.has('buckets'),
     checkSelector: (selector: string) => refusePartMatchers(parseSelector(selector)),
   };
   const store = new ConfigStore({

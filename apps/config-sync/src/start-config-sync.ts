@@ -50,7 +50,7 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
     minVersion: config.httpsMinVersion,
   });
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
-  const opened = await openConfigStore(config, consul, logger, certificates);
+  const opened = await openConfigStore(config, consul, logger);
   const { store, embedded, close } = opened;
   lifecycle.on('close', 'configuration', close);
   await store.start();

@@ -2,7 +2,7 @@
 Returns a component's values as JSON, combined with the top-level values and the defaults.
 Arguments: the root, and the component's key.
 
-An upgrade with --reuse-values does not read values.yaml, so each value that release 0.3.0 lacks has its default in a template.
+An upgrade with --reuse-values does not read values.yaml, so each value that an installed release may lack has its default in a template.
 */}}
 {{- define "ringwatch.component" -}}
 {{- $root := index . 0 -}}
@@ -86,7 +86,7 @@ securityContext:
   capabilities: { drop: [ALL] }
 {{- end }}
 
-{{/* The global values that apply, as JSON. They are opt-in, because release 0.3.0 ignored those of its parent. */}}
+{{/* The global values that apply, as JSON. They are opt-in, so that a parent chart changes nothing unasked. */}}
 {{- define "ringwatch.global" -}}
 {{ and .Values.useGlobal .Values.global | default dict | toJson }}
 {{- end }}

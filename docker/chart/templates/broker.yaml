@@ -86,6 +86,9 @@ spec:
               valueFrom: { resourceFieldRef: { resource: requests.memory } }
             - name: RINGWATCH_CERTIFICATES
               value: /etc/ringwatch/certificates{{ if $hasSecrets }}/$(POD_NAME){{ end }}
+            {{- if $broker.holdVersion }}
+            - { name: RINGWATCH_HOLD_VERSION, value: 'true' }
+            {{- end }}
             {{- include "ringwatch.items" $broker.earlyEnv | indent 12 }}
             {{- include "ringwatch.serverEnv" (list . "broker") | nindent 12 }}
             {{- if $hasS3Keys }}

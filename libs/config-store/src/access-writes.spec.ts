@@ -3,20 +3,16 @@ import { expect, onTestFinished, test } from 'vitest';
 import { ConfigWriter } from './config-writer.ts';
 import { SourceOfTruth } from './source-of-truth.ts';
 
-test("an issuer's list of roles is written only to a finalised cluster, and keeps its order", async () => {
+test("an issuer's list of roles keeps its order", async () => {
   const kv = await EmbeddedConsul.open();
   onTestFinished(() => kv.close());
-  let isFinalised = false;
-  const alertRules = { check: () => undefined, isFinalised: async () => isFinalised };
-  const writer = new ConfigWriter({ authority: new SourceOfTruth(kv), alertRules });
+  const writer = new ConfigWriter({ authority: new SourceOfTruth(kv) });
   const roles = [
     ['contractors', 'viewer'],
     ['4711', 'viewer'],
   ];
   const issuers = { 'https://id.example': { audience: 'a', keys: 'https://id.example/keys', roles } };
   const rules = { version: 1 as const, roles: { viewer: ['read'] }, tokens: {}, issuers };
-  await expect(writer.put('access', 'rules', rules)).rejects.toThrow('ringwatch finalise');
-  isFinalised = true;
   await writer.put('access', 'rules', rules);
   expect((await kv.get('ringwatch/config/access/rules'))?.value.toString()).toContain(JSON.stringify(roles));
 });

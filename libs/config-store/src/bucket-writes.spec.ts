@@ -11,24 +11,8 @@ const ROUTE = { hosts: '*', storageCluster: 'main', bucket: 'cold' };
 async function open() {
   const kv = await EmbeddedConsul.open();
   onTestFinished(() => kv.close());
-  const cluster = { hasBuckets: true };
-  const alertRules = {
-    check: () => undefined,
-    isFinalised: async () => true,
-    hasBuckets: async () => cluster.hasBuckets,
-  };
-  return { cluster, writer: new ConfigWriter({ authority: new SourceOfTruth(kv), alertRules }) };
+  return { writer: new ConfigWriter({ authority: new SourceOfTruth(kv) }) };
 }
-
-test('a bucket, and a route with a bucket, require cluster version 9', async () => {
-  const { cluster, writer } = await open();
-  await writer.put('buckets', 'cold', S3);
-  cluster.hasBuckets = false;
-  await expect(writer.put('buckets', 'other', S3)).rejects.toThrow('requires cluster version 9');
-  await expect(writer.put('routes', 'all', ROUTE)).rejects.toThrow('requires cluster version 9');
-  const { errors } = await writer.plan({ documents: [{ family: 'buckets', key: 'other', value: S3 }] });
-  expect(errors).toMatchObject([{ reason: 'old_cluster_version' }]);
-});
 
 test('a route needs its bucket, and a bucket needs its storage cluster', async () => {
   const { writer } = await open();

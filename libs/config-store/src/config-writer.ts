@@ -91,7 +91,7 @@ export class ConfigWriter {
   /**
    * Writes a document. Use {@link putJson} for untyped input.
    * @throws {Fault} `invalid_argument` (value, key, a missing storage); `not_found` (family);
-   * `failed_precondition` (`version_mismatch`, `old_cluster_version`); `aborted` (contention);
+   * `failed_precondition` (`version_mismatch`); `aborted` (contention);
    * `unavailable` (source of truth down); `resource_exhausted` (family full).
    */
   put<F extends Family>(
@@ -215,7 +215,7 @@ export class ConfigWriter {
       }
       const change = { family, key, text, read };
       await this.#checkReferences(change);
-      await checkChange(change, this.#checks, allowBroken);
+      checkChange(change, this.#checks, allowBroken);
       const stamp = { atMs: this.#clock.nowMs(), ...author };
       if (dryRun) {
         await this.#authority.check([change]);

@@ -26,24 +26,19 @@ export const plainLabels = texts('labels', /^[A-Za-z][A-Za-z0-9_]{0,127}$/, 256,
 const waitMs = z.number().int().min(0).max(RULE_WAIT_MS_MAX);
 const ruleName = z.string().regex(/^\P{Cc}{1,256}$/u, 'expected 1 to 256 characters on one line');
 
-/** The fields that every cluster version reads. */
-const basicRuleFields = {
-  expression: z
-    .string()
-    .min(1)
-    .max(EXPRESSION_CHARS_MAX)
-    .describe('The condition that fires the alert, in PromQL'),
-  forMs: waitMs.optional().describe('How long it must hold before the alert fires, milliseconds'),
-  severity: z.enum(['info', 'warning', 'critical']).describe('The severity of the alert'),
-  labels: texts('labels', ANY_NAME, TEMPLATE_CHARS_MAX, TEMPLATES_MAX)
-    .optional()
-    .describe('Added to the alert; the values are templates'),
-  summary: z.string().max(TEMPLATE_CHARS_MAX).optional().describe('The annotation summary, a template'),
-};
-
 export const alertRule = z
   .strictObject({
-    ...basicRuleFields,
+    expression: z
+      .string()
+      .min(1)
+      .max(EXPRESSION_CHARS_MAX)
+      .describe('The condition that fires the alert, in PromQL'),
+    forMs: waitMs.optional().describe('How long it must hold before the alert fires, milliseconds'),
+    severity: z.enum(['info', 'warning', 'critical']).describe('The severity of the alert'),
+    labels: texts('labels', ANY_NAME, TEMPLATE_CHARS_MAX, TEMPLATES_MAX)
+      .optional()
+      .describe('Added to the alert; the values are templates'),
+    summary: z.string().max(TEMPLATE_CHARS_MAX).optional().describe('The annotation summary, a template'),
     name: ruleName.optional().describe('The name of the alert; default: the key'),
     group: ruleName.optional().describe('The group in which the rule is listed'),
     intervalMs: z
@@ -96,24 +91,3 @@ export const alertRule = z
   .meta({
     examples: [{ expression: 'load1 > 8', forMs: 60_000, severity: 'warning', labels: { team: 'web' } }],
   });
-
-/** Lists the parts of a rule that processes before cluster version 7 cannot read. */
-export function extendedFieldsOf(rule: z.infer<typeof alertRule>): string[] {
-  const fields = Object.keys(rule).filter((field) => !Object.hasOwn(basicRuleFields, field));
-  return (rule.forMs ?? 0) > DAY_MS ? [...fields, 'forMs above one day'] : fields;
-}
-
-/** The fields that cluster version 8 has added or widened, as earlier versions read them. */
-const version7Fields = z.object({
-  expression: z.string().max(4_096),
-  summary: z.string().max(4_096).optional(),
-  labels: plainLabels.optional(),
-  annotations: texts('annotations', /^[A-Za-z_][\w./-]{0,127}$/, 4_096, 32).optional(),
-  file: z.never().optional(),
-  queryOffsetMs: z.never().optional(),
-});
-
-/** Lists the parts of a rule that processes before cluster version 8 cannot read. */
-export function version8FieldsOf(rule: z.infer<typeof alertRule>): string[] {
-  return version7Fields.safeParse(rule).error?.issues.map(({ path }) => path.join('.')) ?? [];
-}

@@ -25,7 +25,7 @@ import {
 import type { ControlGroup, PeerChannels, ProgressMonitor, WriteAvailability } from '@ringwatch/cluster-node';
 import type { ConfigReader } from '@ringwatch/config-store';
 import type { FairIngest } from '@ringwatch/ingest';
-import { hasFeature, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import { systemRandom as random } from '@ringwatch/kernel/system';
 import type { Receivers } from '@ringwatch/receivers';
 import { externalOf, publishNotifier, type ServiceProcess } from '@ringwatch/service';
@@ -84,7 +84,7 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
     source,
     ...queries,
     ...writes,
-    histogramLimits: () => parts.settings.histogramLimitsAt(control.state.clusterVersion),
+    histogramLimits: () => parts.settings.histogramLimits,
     findBlockedHosts: () => parts.availability.findBlockedHosts(),
     externalUrl: external.externalUrl,
     notifier,
@@ -145,8 +145,7 @@ function openQueries({ process, self, control, channels, readPath, progress }: E
   const { thread, clock } = readPath;
   const external = externalOf(process.config);
   const withSettings = (request: RuleQuery): RuleQuery => {
-    const allowsQueries = hasFeature(control.state.clusterVersion, 'templateQueries');
-    return { ...request, ...external, allowsQueries, acceptedLosses: control.state.acceptedLosses };
+    return { ...request, ...external, acceptedLosses: control.state.acceptedLosses };
   };
   const run: RunRuleQuery = (request, signal) => thread.run('rule', request, signal);
   const peerQueries = new PeerQueries({
@@ -171,14 +170,8 @@ function alertLogOf(control: ControlGroup): AlertLog & DeliveryLog {
     get leaderTerm() {
       return control.leaderTerm;
     },
-    get isDurable() {
-      return hasFeature(control.state.clusterVersion, 'committedAlerts');
-    },
     get committed() {
       return control.state.alerts;
-    },
-    get recordsDeliveries() {
-      return hasFeature(control.state.clusterVersion, 'deliveries');
     },
     readDeliveries: () => control.state.deliveries.snapshot(),
     commitDeliveries: (change) => control.proposeHere({ kind: 'deliveries', ...change }),

@@ -88,7 +88,7 @@ export async function openBackup(
       shared,
       uploads,
     }),
-    formerStorage: new FormerStorage({ partitions, clusterVersion: () => control.state.clusterVersion }),
+    formerStorage: new FormerStorage({ partitions }),
     refills: new ReportRefills({ partitions, readIndex, control, settings, dropRules }),
     uploads,
     settleRestore: async () => opened.sealed && settleRestore(partitions, opened.sealed),

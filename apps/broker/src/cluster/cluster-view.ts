@@ -130,7 +130,7 @@ export class ClusterView {
 }
 
 function memberOf(known: Known, silentMs = 0): Omit<ClusterMember, 'lacksUntil'> {
-  const { id, state, sinceMs, zone, weight, version, inMaintenance = false, addresses } = known;
+  const { id, state, sinceMs, zone, weight, version, holdsVersion, inMaintenance = false, addresses } = known;
   const place = { zone, weight, inMaintenance, addresses: { ...addresses } };
-  return { id, state, sinceMs, silentMs, version, ...place };
+  return { id, state, sinceMs, silentMs, version, holdsVersion, ...place };
 }

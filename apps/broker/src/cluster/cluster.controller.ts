@@ -213,7 +213,7 @@ export class ClusterController {
     return this.#change(headers, { kind: 'copying', bytesPerSecond: numberIn(bytesPerSecond) });
   }
 
-  /** Raises the cluster version after all brokers are upgraded. Older releases can then no longer join. */
+  /** Ends a hold. The previous release can then no longer join. */
   @Route({
     put: 'version/:version',
     right: 'operate',

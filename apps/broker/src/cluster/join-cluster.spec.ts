@@ -88,6 +88,22 @@ test("a moved member's new address is learned from its greeting", async () => {
   expect([...others.raftAddresses]).toEqual([[2, 'elsewhere:7104']]);
 });
 
+test.each([
+  ['a member', foundingOf('ours', 'a', 'b')],
+  ['an empty broker', undefined],
+])('%s refuses to start beside an outdated peer, and gives the steps', async (_, founding) => {
+  const port = await freePort();
+  const member = { ...profileOf('b'), version: 10 };
+  const greet = (): Greeting => ({ member, sees: [], founding: foundingOf('ours', 'a', 'b'), nodeId: 2 });
+  closers.push(await listenForGreetings({ greet, propose: async () => {} }, { host: '127.0.0.1', port }));
+  const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));
+  if (founding !== undefined) await saveClusterFile(dataDir, { version: 1, brokerId: 'a', founding });
+  const config = brokerConfig.parse({ dataDir, peers: [`127.0.0.1:${port}`], clusterPort: 0 });
+  await expect(joinCluster({ config, clock: systemClock, logger: new MemoryLogger() })).rejects.toThrow(
+    /broker at b:7103: .* before 0\.5\.0 .* Stop all brokers.*helm upgrade.*push\.sh --together/,
+  );
+});
+
 test('an empty broker joins an existing cluster', async () => {
   const port = await answerAs('b', foundingOf('ours', 'b', 'c'));
   const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));

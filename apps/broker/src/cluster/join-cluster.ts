@@ -46,5 +46,9 @@ function profileOf(config: BrokerConfig, id: string, isMigrating: boolean): Memb
     grpc: at(config.grpcPort),
     http: at(config.httpPort),
   };
-  return { id, addresses, zone, weight: 1, version: CLUSTER_VERSION, ...(isMigrating && { isMigrating }) };
+  const flags = {
+    ...(config.holdVersion && { holdsVersion: true as const }),
+    ...(isMigrating && { isMigrating }),
+  };
+  return { id, addresses, zone, weight: 1, version: CLUSTER_VERSION, ...flags };
 }

@@ -16,7 +16,7 @@ import {
   type IngestPartitions,
   type WriteMeter,
 } from '@ringwatch/ingest';
-import { hasFeature, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import { OtlpReceiver } from '@ringwatch/otlp';
 import { targetLabels } from '@ringwatch/query';
 import { WriteDecoder } from '@ringwatch/remote-write';
@@ -27,7 +27,6 @@ import type { SettingsHolder } from '../settings.ts';
 import { BackfillController } from './backfill.controller.ts';
 import { HaPairsController } from './ha-pairs.controller.ts';
 import { IngestController } from './ingest.controller.ts';
-import { IngestFeatures } from './ingest-features.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
 import { createOtlpReceiver } from './otlp-receiver.ts';
 import { OTLP_BYTES_MAX, OtlpController } from './otlp.controller.ts';
@@ -92,10 +91,8 @@ export class IngestModule {
       clock,
       onDropped: (samples) => dropped.inc(samples),
     });
-    const isSupported = (): boolean => hasFeature(control.state.clusterVersion, 'selfReports');
     const { budgetBytes } = partitions.seriesBudget.usage;
     const findKey = findHeldKeys(partitions);
-    const features = new IngestFeatures(control, settings);
     return {
       module: IngestModule,
       controllers: [
@@ -114,16 +111,12 @@ export class IngestModule {
         { provide: CommitTick, useValue: new CommitTick(clock) },
         { provide: RecentDrops, useValue: drops },
         { provide: FairIngest, useValue: ingest },
-        { provide: IngestFeatures, useValue: features },
         { provide: OTLP_BYTES_MAX, useValue: otlpBytesMax },
-        { provide: OtlpReceiver, useValue: createOtlpReceiver(parts, features) },
+        { provide: OtlpReceiver, useValue: createOtlpReceiver(parts) },
         { provide: HaFilter, useValue: haFilter },
         { provide: HaPairs, useValue: haPairs },
         { provide: ReporterLimits, useValue: limits },
-        {
-          provide: SystemIngest,
-          useValue: new SystemIngest({ partitions, settings, clock, meter, isSupported }),
-        },
+        { provide: SystemIngest, useValue: new SystemIngest({ partitions, settings, clock, meter }) },
       ],
       exports: [FairIngest, ReporterLimits],
     };

@@ -1,12 +1,11 @@
 /** Connects the OTLP receiver to the broker's settings and to its read path. */
 import type { ControlGroup } from '@ringwatch/cluster-node';
 import { QueryRequest } from '@ringwatch/contracts';
-import { Fault, hasFeature, type Clock } from '@ringwatch/kernel';
+import { Fault, type Clock } from '@ringwatch/kernel';
 import { OtlpReceiver, type SeriesRange } from '@ringwatch/otlp';
 import type { QueryThread } from '@ringwatch/query';
 import type { SampleLine } from '@ringwatch/samples';
 import type { SettingsHolder } from '../settings.ts';
-import type { IngestFeatures } from './ingest-features.ts';
 
 /** A response waits for the read. */
 const READ_TIMEOUT_MS = 1_000;
@@ -20,15 +19,14 @@ interface OtlpParts {
   readonly clock: Clock;
 }
 
-export function createOtlpReceiver(parts: OtlpParts, features: IngestFeatures): OtlpReceiver {
+export function createOtlpReceiver(parts: OtlpParts): OtlpReceiver {
   const { control, settings, readPath, clock } = parts;
   return new OtlpReceiver({
     clock,
     settings: () => ({
       promotedKeys: settings.promoteResourceAttributes,
-      histogramLimits: features.histogramLimits,
-      hasDeltas: features.hasDeltas,
-      options: hasFeature(control.state.clusterVersion, 'otlpOptions') ? settings.otlpOptions : undefined,
+      histogramLimits: settings.histogramLimits,
+      ...settings.otlpOptions,
     }),
     acceptsTime: (hostId, timeMs) => {
       const { pastMaxMs, futureMaxMs } = settings.current.limits;

@@ -10,7 +10,7 @@ import {
 import { Route } from '@ringwatch/service/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { BinaryBody } from './binary-body.ts';
-import { IngestFeatures } from './ingest-features.ts';
+import { SettingsHolder } from '../settings.ts';
 import { Reporters } from './reporters.ts';
 
 /** Accepts Prometheus remote_write 1.0 and 2.0. */
@@ -21,7 +21,7 @@ export class RemoteWriteController {
     private readonly reporters: Reporters,
     private readonly haPairs: HaFilter,
     private readonly decoder: WriteDecoder,
-    private readonly features: IngestFeatures,
+    private readonly settings: SettingsHolder,
   ) {}
 
   @Route({
@@ -41,7 +41,7 @@ export class RemoteWriteController {
     void reply.headers(writtenHeaders(0));
     const version = writeVersionOf(raw.headers);
     const reporter = this.reporters.of(raw);
-    const { histogramLimits } = this.features;
+    const { histogramLimits } = this.settings;
     const decoded = this.decoder.decode(body, version, histogramLimits);
     const { request, dropped, droppedHistograms = 0 } = await this.haPairs.filter(decoded, reporter);
     const result = await this.ingest.storeSamples(request, reporter, { protocol: 'remote_write' });

@@ -28,7 +28,7 @@ export class ReportsController {
   }
 }
 
-function answerOf({ accepted, duplicates, late, applied, logIndex, refusals }: IngestResult): ReportsAnswer {
+function answerOf({ accepted, duplicates, late, applied, refusals }: IngestResult): ReportsAnswer {
   const items = refusals.map(({ index, fault: { code, reason, detail, retryAfterMs } }) => ({
     index,
     code,
@@ -36,5 +36,5 @@ function answerOf({ accepted, duplicates, late, applied, logIndex, refusals }: I
     detail,
     retryAfterMs,
   }));
-  return { accepted, duplicates, late, applied: [...applied], logIndex, items };
+  return { accepted, duplicates, late, applied: [...applied], items };
 }

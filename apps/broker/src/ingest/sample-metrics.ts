@@ -2,7 +2,7 @@ import type { SampleResult } from '@ringwatch/ingest';
 import type { SampleRequest } from '@ringwatch/samples';
 import type { Metrics } from '@ringwatch/service';
 
-const UNSUPPORTED_KINDS = ['native_histogram', 'exemplar', 'delta'] as const;
+const UNSUPPORTED_KINDS = ['native_histogram', 'exemplar'] as const;
 /** The values of the label `reason`. They are listed so that each series starts at 0. */
 const REFUSAL_REASONS: ReadonlySet<string> = new Set([
   'host_id_invalid',
@@ -68,7 +68,7 @@ export function sampleCounter(metrics: Metrics): (result: SampleResult, request:
       refusals.inc({ reason });
       refusedSamples.inc({ reason: REFUSAL_REASONS.has(reason) ? reason : 'other' }, refused);
     }
-    for (const [kind, count] of Object.entries(request.unsupported)) unsupported.inc({ kind }, count);
+    if (request.exemplars) unsupported.inc({ kind: 'exemplar' }, request.exemplars);
   };
 }
 

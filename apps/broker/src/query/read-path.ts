@@ -81,11 +81,8 @@ export class ReadPath {
     this.partitionCount = partitions.count;
     const { queryChunkCacheBytes, queryResultCacheBytes: resultCacheBytes } = config;
     const chunkCache = queryChunkCacheBytes > 0 ? new ChunkCache(queryChunkCacheBytes, clock) : undefined;
-    this.served = new ServedPartitions(
-      partitions,
-      options.readIndex,
-      () => control.state,
-      (partition) => history.historyBytes(partition),
+    this.served = new ServedPartitions(partitions, options.readIndex, (partition) =>
+      history.historyBytes(partition),
     );
     this.local = new LocalReader(
       this.served,

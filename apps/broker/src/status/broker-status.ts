@@ -102,9 +102,6 @@ export class BrokerStatus {
       hosts: this.#sum(({ reader }) => reader.hostRetention.listedCount),
       log: {
         id: clusterId,
-        firstIndex: this.#sum(({ state }) => state.firstIndex),
-        appliedIndex: this.#sum(({ state }) => state.appliedIndex),
-        flushedIndex: this.#sum(({ flush }) => flush.flushed),
         sizeBytes: logBytes,
         retainedBytes: this.#sum(({ flush }) => flush.retainedBytes),
         unflushedBytes: this.#sum(({ flush }) => flush.unflushedBytes),
@@ -161,16 +158,6 @@ export class BrokerStatus {
       'ringwatch_store_refused_reports',
       'Late reports that conflict with a stored report, and reports that the store cannot hold',
       sum(({ reader }) => reader.refused.count),
-    );
-    gauge(
-      'ringwatch_log_applied_index',
-      'Deprecated: sum of the applied log indexes of all partitions',
-      sum(({ state }) => state.appliedIndex),
-    );
-    gauge(
-      'ringwatch_log_flushed_index',
-      'Deprecated: sum of the flushed log indexes of all partitions',
-      sum(({ flush }) => flush.flushed),
     );
     gauge(
       'ringwatch_retention_seconds',

@@ -55,7 +55,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Readonly<Record<string, str
     lead: "choose a partition's leader",
     moves: 'pause, resume or throttle partition moves',
     leave: 'remove a broker without a confirmation',
-    finalise: 'enable new formats after an upgrade',
+    finalise: 'end the hold on an upgrade',
     recover: 'recover from the loss of a quorum',
   },
   'Process commands:': {

@@ -91,7 +91,7 @@ async function load(subject: Subject, folder: string): Promise<void> {
 async function derive(subject: Subject, loaded: string, folder: string, version: number): Promise<void> {
   const { system, nowMs } = await resume(subject, loaded, folder);
   const broker = await system.startBroker(LOAD_FLAGS);
-  // The request fails until the broker has recorded its own version.
+  // A baseline may not raise its version by itself. The request fails until it has recorded its own version.
   const finalise = async (): Promise<boolean> =>
     (await fetch(`${broker.http}/api/v1/cluster/version/${version}`, { method: 'PUT' })).ok;
   await until(`cluster version ${version}`, finalise);

@@ -57,10 +57,9 @@ import { renewal } from './renewal.ts';
 import { scaleFullDisk } from './scale-full-disk.ts';
 import { scaleOut, scaleUpgrade } from './scale.ts';
 import { within, type Scenario } from './scenario.ts';
-import { histogramUpgrade } from './histogram-upgrade.ts';
 import { splitHistory } from './split-history.ts';
 import { deadCluster, routeChange, storeMove } from './storage-routes.ts';
-import { olderUpgrade, upgrade, version8Upgrade, version9Upgrade } from './upgrade.ts';
+import { upgrade } from './upgrade.ts';
 import { Trial, type StoreKind } from './trial.ts';
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
@@ -83,10 +82,6 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   renewal,
   'cluster-redis-outage': clusterRedisOutage,
   upgrade,
-  'version-9-upgrade': version9Upgrade,
-  'version-8-upgrade': version8Upgrade,
-  'older-upgrade': olderUpgrade,
-  'histogram-upgrade': histogramUpgrade,
   'rolling-restart': rollingRestart,
   resize,
   'scale-out': scaleOut,

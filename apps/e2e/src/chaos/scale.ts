@@ -13,11 +13,10 @@ import { appMain } from '../system.ts';
 import { until } from '../until.ts';
 import { ready, SMALL_LOG } from './clusters.ts';
 import { LiveSubscriber } from './live-subscriber.ts';
-import { checkSampleRoutes } from './sample-routes.ts';
 import { BOTH_STORES, MIB, within, type Scenario } from './scenario.ts';
 import { SeededHistory } from './seeded-history.ts';
 import type { Trial } from './trial.ts';
-import { buildBroker, finalise } from './upgrade.ts';
+import { buildBroker } from './upgrade.ts';
 
 /** The short retained log forces a move to copy history. It still outlasts a broker's restart. */
 const FLAGS = [
@@ -30,7 +29,6 @@ const FLAGS = [
   '30',
 ];
 const RELEASE = '3ab8ab0';
-const RELEASE_CLUSTER_VERSION = 6;
 const REPORTS_PER_SECOND = 100;
 /** Slow enough that a kill interrupts a copy. */
 const SLOW_COPY_BYTES_PER_SECOND = MIB / 4;
@@ -106,30 +104,35 @@ export const scaleUpgrade: Scenario = {
     const history = await SeededHistory.send(trial, brokers[0] as ChildApp);
     await Promise.all(brokers.map((broker) => trial.flushed(broker)));
     const sizes = brokers.map((_, i) => dataBytesOf(cluster, i));
-    const clients = await loadOf(brokers, REPORTS_PER_SECOND);
     cluster.main = appMain('broker');
-    for (const [i, broker] of brokers.entries()) {
-      const code = await broker.stop();
-      if (code !== 0) throw new Error(`broker ${i + 1} exited with ${code}`);
-      await ready(await cluster.restart(i));
-    }
+    await (brokers[0] as ChildApp).stop();
+    await expectRefusal(cluster, 0);
+    await Promise.all(brokers.slice(1).map((broker) => broker.stop()));
+    await Promise.all(brokers.map(async (_, i) => ready(await cluster.restart(i))));
     const first = brokers[0] as ChildApp;
-    const load = trial.history.send(first, REPORTS_PER_SECOND);
     await history.record(first);
-    const shrunk = sizes.findIndex((bytes, i) => dataBytesOf(cluster, i) < bytes);
-    if (shrunk >= 0) throw new Error(`broker ${shrunk + 1} dropped data before the cluster was finalised`);
-    await checkSampleRoutes(trial, first, false);
-    await finalise(first, RELEASE_CLUSTER_VERSION);
-    await checkSampleRoutes(trial, first, true);
+    const clients = await loadOf(brokers, REPORTS_PER_SECOND);
+    const load = trial.history.send(first, REPORTS_PER_SECOND);
     await trial.backfill(first);
     await freed(trial, cluster, sizes, 3 / 5);
     await trial.unload(load);
     const { sent, asked } = await clients.undisturbed();
     trial.say(`none of ${sent} reports and ${asked} queries failed`);
-    await history.check(brokers, 'finalised');
-    await trial.check(brokers, 'finalised');
+    await history.check(brokers, 'migrated');
+    await trial.check(brokers, 'migrated');
   },
 };
+
+/** Starts an upgraded broker beside outdated peers. It must exit, and leave its log and its store unchanged. */
+async function expectRefusal(cluster: BrokerCluster, index: number): Promise<void> {
+  const command = 'find raft store cluster.json -type f -exec sha256sum {} + | sort';
+  const digest = (): string =>
+    execFileSync('sh', ['-c', command], { cwd: cluster.folderOf(index) }).toString();
+  const before = digest();
+  const outcome = await cluster.restart(index).then(() => 'the broker started', String);
+  if (!outcome.includes('Stop all brokers')) throw new Error(`expected a refusal, but ${outcome}`);
+  if (digest() !== before) throw new Error('the refused broker has changed its data');
+}
 
 /** Changes the cluster's size, and kills the target of a move and then the source of one. */
 async function resize(trial: Trial, cluster: BrokerCluster, size: number, change: () => Promise<void>) {

@@ -1,12 +1,11 @@
 /**
- * Two rolling upgrades from an earlier release, during which clients must see no failure: one at the full
- * report rate, and one with a gateway of that release and a current gateway.
+ * Two rolling upgrades from the previous release, during which clients must see no failure. The first runs at
+ * the full report rate, and is held, rolled back and repeated. The second has a gateway of each release.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
-import { CLUSTER_VERSION } from '@ringwatch/cluster';
+import { CLUSTER_VERSION, CLUSTER_VERSION_MIN } from '@ringwatch/cluster';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { loadOf } from '../cluster/client-load.ts';
@@ -20,97 +19,69 @@ import { NumberedWrites } from './numbered-writes.ts';
 import type { Scenario } from './scenario.ts';
 import type { Trial } from './trial.ts';
 
-interface Release {
-  readonly commit: string;
-  readonly clusterVersion: number;
-  readonly hasFramedTransport: boolean;
-  /** The report rate of the upgrade with gateways. Default: {@link WITH_GATEWAYS_PER_SECOND}. */
-  readonly reportsPerSecond?: number;
-}
-
-/** A release with the paths of its programs. */
-interface BuiltRelease extends Release {
-  readonly brokerMain: string;
-  readonly gatewayMain: string;
-}
-
+const PREVIOUS_COMMIT = 'c207a264';
 const BROKERS = 3;
-/**
- * The report rate of the upgrade with gateways. A saturated broker of release 0.2.0 resumes one read per
- * event-loop tick, smallest first, so at the full rate on two cores its PromQL queries starve and time out.
- */
+/** The report rate of the upgrade with gateways, which leaves CPU time for their queries. */
 const WITH_GATEWAYS_PER_SECOND = 1_000;
 /** A restarted broker announces its version in the control group. */
-const TOLD_WITHIN_MS = 30_000;
-const POLL_MS = 100;
+const ANNOUNCED_WITHIN_MS = 30_000;
 
-export const upgrade = upgradeFrom({ commit: 'f2b4a88d', clusterVersion: 10, hasFramedTransport: true });
-export const version9Upgrade = upgradeFrom({
-  commit: '02088004',
-  clusterVersion: 9,
-  hasFramedTransport: true,
-});
-export const version8Upgrade = upgradeFrom({
-  commit: '00242430',
-  clusterVersion: 8,
-  hasFramedTransport: true,
-});
-export const olderUpgrade = upgradeFrom({
-  commit: '0eb16cb',
-  clusterVersion: 7,
-  hasFramedTransport: false,
-  // At the default rate, this release's own rules time out on two cores before any broker is upgraded.
-  reportsPerSecond: 250,
-});
-
-function upgradeFrom(release: Release): Scenario {
-  const run = async (trial: Trial): Promise<void> => {
-    trial.say(`building release ${release.commit}`);
+export const upgrade: Scenario = {
+  rounds: 1,
+  stores: ['embedded'],
+  async run(trial) {
+    trial.say(`building release ${PREVIOUS_COMMIT}`);
     const checkout = join(trial.folder, 'before');
-    const brokerMain = buildBroker(release.commit, checkout);
-    const built = { ...release, brokerMain, gatewayMain: bundleApp(checkout, 'visualization-gateway') };
-    await upgradeAtFullRate(trial, built);
+    const brokerMain = buildBroker(PREVIOUS_COMMIT, checkout);
+    await upgradeWithHold(trial, brokerMain);
     await stopAll();
-    await upgradeWithGateways(trial, built);
-  };
-  return { rounds: 1, stores: ['embedded'], run };
-}
+    await upgradeWithGateways(trial, brokerMain, bundleApp(checkout, 'visualization-gateway'));
+  },
+};
 
-async function upgradeAtFullRate(trial: Trial, { brokerMain, clusterVersion }: BuiltRelease): Promise<void> {
+async function upgradeWithHold(trial: Trial, brokerMain: string): Promise<void> {
   const cluster = await startRelease(join(trial.folder, 'full-rate'), brokerMain);
   const clients = await loadOf(cluster.brokers, trial.scaled(CLIENTS_PER_SECOND));
-  for (let i = 0; i < BROKERS; i++) await upgradeBroker(cluster, i);
-  await finalise(cluster.brokers[0] as ChildApp, clusterVersion);
+  const roll = async (main: string, flags: readonly string[], upgraded: number): Promise<void> => {
+    cluster.flags = flags;
+    for (let i = 0; i < BROKERS; i++) await replaceBroker(cluster, i, main);
+    await waitForVersions(cluster, upgraded, CLUSTER_VERSION_MIN);
+  };
+  await roll(appMain('broker'), ['--hold-version'], BROKERS);
+  await roll(brokerMain, [], 0);
+  await roll(appMain('broker'), ['--hold-version'], BROKERS);
+  const url = `${cluster.brokers[0]?.http}/api/v1/cluster/version/${CLUSTER_VERSION}`;
+  const { status } = await fetch(url, { method: 'PUT' });
+  if (status !== 204) throw new Error(`finalise returned ${status}`);
+  await waitForVersions(cluster, BROKERS, CLUSTER_VERSION);
   const { sent, asked } = await clients.undisturbed();
-  trial.say(`at the full rate: none of ${sent} reports and ${asked} queries failed`);
+  trial.say(`held, rolled back and finalised: none of ${sent} reports and ${asked} queries failed`);
 }
 
-async function upgradeWithGateways(trial: Trial, release: BuiltRelease): Promise<void> {
-  const { brokerMain, gatewayMain, clusterVersion, hasFramedTransport } = release;
+async function upgradeWithGateways(trial: Trial, brokerMain: string, gatewayMain: string): Promise<void> {
   const folder = join(trial.folder, 'with-gateways');
   const cluster = await startRelease(folder, brokerMain);
   const { brokers } = cluster;
   const gateways = await startMixedGateways(folder, brokers, gatewayMain);
   await trial.backfill(brokers[0] as ChildApp);
-  const clients = await loadOf(brokers, trial.scaled(release.reportsPerSecond ?? WITH_GATEWAYS_PER_SECOND));
+  const clients = await loadOf(brokers, trial.scaled(WITH_GATEWAYS_PER_SECOND));
   const writes = new NumberedWrites(() => brokers.map(({ http }) => http));
   const load = new GatewayLoad(writes, gateways);
   trial.onEnd(() => load.stop());
   await load.start();
   const checkStage = async (stage: string, upgraded: number): Promise<void> => {
-    await waitForUpgraded(brokers[0] as ChildApp, upgraded, clusterVersion);
+    await waitForVersions(cluster, upgraded, upgraded === BROKERS ? CLUSTER_VERSION : CLUSTER_VERSION_MIN);
     const results = Object.entries(await load.served()).map(([name, count]) => `${count} from ${name}`);
     trial.say(`${stage}: correct results, ${results.join(' and ')}`);
   };
 
   await checkStage('only old brokers', 0);
   for (let i = 0; i < BROKERS; i++) {
-    await upgradeBroker(cluster, i);
+    await replaceBroker(cluster, i, appMain('broker'));
     await checkStage(`${i + 1} of ${BROKERS} brokers upgraded`, i + 1);
   }
-  await finalise(brokers[0] as ChildApp, clusterVersion);
-  await waitForFramedTransport(brokers, hasFramedTransport ? 2 : 1);
-  await checkStage('finalised, with the framed transport', BROKERS);
+  await waitForFramedTransport(brokers, 2);
+  await checkStage('with the framed transport', BROKERS);
   await trial.checkBlocks(brokers, 'converted');
 
   const queries = await load.undisturbed();
@@ -123,29 +94,29 @@ async function upgradeWithGateways(trial: Trial, release: BuiltRelease): Promise
   trial.say(`HTTP writes: all ${writes.timesMs.length} rounds were acknowledged, with ${retries}`);
 }
 
-export async function startRelease(folder: string, main: string): Promise<BrokerCluster> {
+async function startRelease(folder: string, main: string): Promise<BrokerCluster> {
   mkdirSync(folder);
   const cluster = await BrokerCluster.start(BROKERS, folder, [], { main });
   await Promise.all(cluster.brokers.map(ready));
   return cluster;
 }
 
-export async function upgradeBroker(cluster: BrokerCluster, index: number): Promise<void> {
+async function replaceBroker(cluster: BrokerCluster, index: number, main: string): Promise<void> {
   const code = await (cluster.brokers[index] as ChildApp).stop();
   if (code !== 0) throw new Error(`broker ${index + 1} exited with ${code}`);
-  cluster.main = appMain('broker');
+  cluster.main = main;
   await ready(await cluster.restart(index));
 }
 
-/** Waits until `count` members support the current cluster version, and the others that of the release. */
-async function waitForUpgraded(broker: ChildApp, count: number, previous: number): Promise<void> {
+/** Waits until the cluster has `version`, and exactly `upgraded` members support the newest one. */
+async function waitForVersions(cluster: BrokerCluster, upgraded: number, version: number): Promise<void> {
   const hasVersions = async (): Promise<boolean> => {
-    const { members } = await clusterAt(broker);
-    const countOf = (wanted: number): number => members.filter(({ version }) => version === wanted).length;
-    if (previous === CLUSTER_VERSION) return countOf(CLUSTER_VERSION) === BROKERS;
-    return countOf(CLUSTER_VERSION) === count && countOf(previous) === BROKERS - count;
+    const view = await clusterAt(cluster.brokers[0] as ChildApp);
+    const current = view.members.filter((member) => member.version === CLUSTER_VERSION);
+    return view.version === version && current.length === upgraded;
   };
-  await until(`${count} upgraded members`, hasVersions, { timeoutMs: TOLD_WITHIN_MS });
+  const expected = `version ${version} with ${upgraded} upgraded members`;
+  await until(expected, hasVersions, { timeoutMs: ANNOUNCED_WITHIN_MS });
 }
 
 /**
@@ -169,27 +140,4 @@ export function bundleApp(checkout: string, app: string): string {
 
 function runIn(cwd: string, program: string, ...args: readonly string[]): void {
   execFileSync(program, args, { cwd, stdio: 'ignore', env: { ...process.env, NX_DAEMON: 'false' } });
-}
-
-/**
- * Checks that the cluster still has the previous version, waits until all members support the new one, and
- * finalises it.
- */
-export async function finalise(broker: ChildApp, previous: number): Promise<void> {
-  const untilMs = performance.now() + TOLD_WITHIN_MS;
-  for (;;) {
-    const { version, members } = await clusterAt(broker);
-    const versions = members.map((member) => member.version);
-    if (version !== previous) throw new Error(`the cluster has version ${version} already`);
-    if (versions.every((one) => one === CLUSTER_VERSION)) break;
-    if (performance.now() > untilMs) throw new Error(`the members have the versions ${versions.join()}`);
-    await delay(POLL_MS);
-  }
-  const { status } = await fetch(`${broker.http}/api/v1/cluster/version/${CLUSTER_VERSION}`, {
-    method: 'PUT',
-  });
-  if (status !== 204) throw new Error(`finalise returned ${status}`);
-  // A follower responds when the leader has applied the change, which may be before it has.
-  const isFinalised = async (): Promise<boolean> => (await clusterAt(broker)).version === CLUSTER_VERSION;
-  await until('the new cluster version', isFinalised, { timeoutMs: TOLD_WITHIN_MS });
 }

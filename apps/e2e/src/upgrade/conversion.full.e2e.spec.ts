@@ -1,7 +1,6 @@
 /** The data of each release gives the same results before, during and after its conversion into blocks. */
 import { cpSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { CLUSTER_VERSION } from '@ringwatch/cluster';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { BrokerReader } from '../ageing/broker-reader.ts';
@@ -28,7 +27,7 @@ const WAIT = { timeout: 180_000, interval: 200 };
 const TEST = { timeout: 900_000 };
 /** All windows have settled by then, and a broker that is more than a day behind logs its progress. */
 const DOWNTIME_MS = 2 * DAY_MS;
-/** A fixture alone converts within a second, so the unfinalised cluster receives these hours too. */
+/** A fixture alone converts within a second, so its store receives these hours too. */
 const ADDED = { startMs: HISTORY_START * 1_000 - 20 * HOUR_MS, endMs: HISTORY_START * 1_000 };
 const MIB = 2 ** 20;
 
@@ -37,6 +36,8 @@ interface Upgraded extends Fixture {
   /** The data folder of the broker that the test observes. */
   readonly dataDir: string;
   readonly added: FleetModel | undefined;
+  /** The size of that broker's store with the added hours, before the conversion. */
+  readonly storeBytes: number;
 }
 
 afterEach(stopLaunchers);
@@ -52,24 +53,39 @@ function grpcOf(system: Launched): string {
 async function upgrade(release: string): Promise<Upgraded> {
   const fixture = { ...(await openFixture({ release, store: 'embedded', stop: 'clean' })), release };
   let added: FleetModel | undefined;
-  // A migrated cluster starts finalised, and would seal the added hours at once.
+  let storeBytes = 0;
   if (release !== SINGLE_BROKER_RELEASE) {
     const isReportsOnly = REPORTS_ONLY_RELEASES.includes(release);
     // The store must be large beside the few MB by which its database file grows and shrinks at a time.
     const hosts = isReportsOnly ? 30 : 6;
     added = new FleetModel({ startMs: ADDED.startMs, hosts, gauges: 100, isReportsOnly });
-    const system = await start(fixture);
-    await expectBuffered(connect(grpcOf(system)), fixture);
-    if (fixture.version7 !== undefined) await expectSamples(connect(grpcOf(system)), fixture.version7);
-    await new FleetFeed(added).sendUntil({ http: system.broker }, ADDED.endMs);
-    await system.stop();
+    storeBytes = await addWindows({ ...fixture, added });
   }
   for (const [name, value] of Object.entries(shiftedClockEnv(fixture.stoppedAtMs + DOWNTIME_MS)))
     vi.stubEnv(name, value);
-  return { ...fixture, added, dataDir: join(fixture.data, 'broker') };
+  return { ...fixture, added, storeBytes, dataDir: join(fixture.data, 'broker') };
 }
 
-async function expectWhole(system: Launched, upgraded: Upgraded) {
+/** Adds history that stays in windows, because no block fits on its disk. Returns the size of the store. */
+async function addWindows(fixture: Fixture & { readonly release: string; readonly added: FleetModel }) {
+  const dataDir = join(fixture.data, 'broker');
+  const disk = new SmallDisk(join(dataDir, 'store', 'blocks'), 1);
+  try {
+    disk.fill(0);
+    const system = await start(fixture);
+    await expectBuffered(connect(grpcOf(system)), fixture);
+    if (fixture.version7 !== undefined) await expectSamples(connect(grpcOf(system)), fixture.version7);
+    await new FleetFeed(fixture.added).sendUntil({ http: system.broker }, ADDED.endMs);
+    await expectWhole(system, fixture);
+    expect(await readProgress(system)).toMatchObject({ blockBytes: 0 });
+    return (await measureSteadyStore(dataDir)).totalBytes;
+  } finally {
+    await stopLaunchers();
+    disk.unmount();
+  }
+}
+
+async function expectWhole(system: Launched, upgraded: Omit<Upgraded, 'dataDir' | 'storeBytes'>) {
   const { release, version7, version8, added } = upgraded;
   const broker = connect(grpcOf(system));
   await expectAcknowledged(broker, upgraded);
@@ -91,11 +107,6 @@ async function expectWhole(system: Launched, upgraded: Upgraded) {
   });
 }
 
-async function finalise({ broker }: Launched) {
-  const url = `${broker}/api/v1/cluster/version/${CLUSTER_VERSION}`;
-  await expect.poll(async () => (await fetch(url, { method: 'PUT' })).ok, WAIT).toBe(true);
-}
-
 async function readProgress({ broker }: Launched) {
   const names = ['history_block_bytes', 'sealing_backlog_seconds', 'sealing_failing', 'store_evicting'];
   const values = await scrape(broker, ...names.map((name) => `ringwatch_${name}`));
@@ -110,9 +121,8 @@ function watch(look: () => void) {
 }
 
 /** Kills all processes as soon as the observed broker has written a raw block. */
-async function killAtFirstBlock(system: Launched, { dataDir }: Upgraded, begin: () => Promise<void>) {
+async function killAtFirstBlock(system: Launched, { dataDir }: Upgraded) {
   const pids = await system.children();
-  await begin();
   await vi.waitUntil(() => measureStore(dataDir).rawBlocks.length > 0, { ...WAIT, interval: 2 });
   for (const pid of pids) process.kill(pid, 'SIGKILL');
   await system.stop();
@@ -127,24 +137,19 @@ async function hasWindows({ dataDir, folder }: Upgraded) {
   return oldestWindow < HISTORY_START + 2 * 3_600;
 }
 
-test.each(['0.2.0', ...RELEASES_BEFORE_VERSION_8])(
+// Only root can mount a disk.
+const rootTest = test.skipIf(process.getuid?.() !== 0);
+
+rootTest.each(['0.2.0', ...RELEASES_BEFORE_VERSION_8])(
   'the history of %s converts, despite a kill',
   TEST,
   async (release) => {
     const upgraded = await upgrade(release);
-    const { dataDir, added } = upgraded;
-    let before = measureStore(dataDir);
-    expect(before.rawBlocks).toEqual([]);
+    const { dataDir, added, storeBytes } = upgraded;
+    expect(measureStore(dataDir).rawBlocks).toEqual([]);
     let peakBytes = 0;
     watch(() => (peakBytes = Math.max(peakBytes, measureStore(dataDir).totalBytes)));
-    const first = await start(upgraded);
-    if (added !== undefined) {
-      await expectWhole(first, upgraded);
-      expect(await readProgress(first)).toMatchObject({ blockBytes: 0 });
-      // The added hours get their window summaries only now, with or without a conversion.
-      before = await measureSteadyStore(dataDir);
-    }
-    await killAtFirstBlock(first, upgraded, () => finalise(first));
+    await killAtFirstBlock(await start(upgraded), upgraded);
     expect(await hasWindows(upgraded)).toBe(true);
 
     const system = await start(upgraded);
@@ -169,40 +174,36 @@ test.each(['0.2.0', ...RELEASES_BEFORE_VERSION_8])(
     if (added === undefined) return;
     // The added values are random, so their blocks are no smaller than their windows.
     const measureDatabase = () => statSync(join(dataDir, 'store', 'data.mdb')).size;
-    await expect.poll(measureDatabase, WAIT).toBeLessThan(before.totalBytes / 2);
-    expect(peakBytes).toBeLessThan(2 * before.totalBytes);
+    await expect.poll(measureDatabase, WAIT).toBeLessThan(storeBytes / 2);
+    expect(peakBytes).toBeLessThan(2 * storeBytes);
     await expectWhole(system, upgraded);
   },
 );
 
-// Only root can mount a disk.
-test.skipIf(process.getuid?.() !== 0)(
-  'a conversion pauses on a short disk, and evicts nothing',
-  TEST,
-  async () => {
-    const upgraded = await upgrade('0.2.0');
-    const store = join(upgraded.dataDir, 'store');
-    const original = join(upgraded.folder, 'store');
-    renameSync(store, original);
-    const disk = new SmallDisk(store, 128);
-    try {
-      cpSync(original, store, { recursive: true });
-      disk.fill(16 * MIB);
-      const system = await start(upgraded);
-      await finalise(system);
-      await expect.poll(() => readProgress(system), WAIT).toMatchObject({ failing: 1 });
-      await expectWhole(system, upgraded);
-      const paused = await readProgress(system);
-      expect(paused).toMatchObject({ blockBytes: 0, failing: 1, evicting: 0 });
-      expect(paused.backlogSeconds).toBeGreaterThan(DOWNTIME_MS / 1_000);
-      disk.makeRoom();
-      await expect
-        .poll(() => readProgress(system), WAIT)
-        .toMatchObject({ isDone: true, failing: 0, evicting: 0 });
-      await expectWhole(system, upgraded);
-    } finally {
-      await stopLaunchers();
-      disk.unmount();
-    }
-  },
-);
+rootTest('a conversion pauses on a short disk, and evicts nothing', TEST, async () => {
+  const upgraded = await upgrade('0.2.0');
+  const store = join(upgraded.dataDir, 'store');
+  const original = join(upgraded.folder, 'store');
+  renameSync(store, original);
+  const disk = new SmallDisk(store, 128);
+  try {
+    cpSync(original, store, { recursive: true });
+    disk.fill(16 * MIB);
+    const system = await start(upgraded);
+    await expect.poll(() => readProgress(system), WAIT).toMatchObject({ failing: 1 });
+    await expectWhole(system, upgraded);
+    const paused = await readProgress(system);
+    expect(paused).toMatchObject({ blockBytes: 0, failing: 1, evicting: 0 });
+    expect(paused.backlogSeconds).toBeGreaterThan(DOWNTIME_MS / 1_000);
+    const log = readFileSync(join(upgraded.data, 'broker.log'), 'utf8');
+    expect(log).toMatch(/cannot write a history block in .*: free more than \d+ bytes/);
+    disk.makeRoom();
+    await expect
+      .poll(() => readProgress(system), WAIT)
+      .toMatchObject({ isDone: true, failing: 0, evicting: 0 });
+    await expectWhole(system, upgraded);
+  } finally {
+    await stopLaunchers();
+    disk.unmount();
+  }
+});

@@ -16,7 +16,7 @@ test('a broker refuses a data directory of a later cluster version, and does not
   const later = JSON.parse(original);
   later.founding.members[0].version = CLUSTER_VERSION + 1;
   writeFileSync(path, JSON.stringify(later));
-  await expect(cluster.restart(0)).rejects.toThrow(`finalised it at cluster version ${CLUSTER_VERSION + 1}`);
+  await expect(cluster.restart(0)).rejects.toThrow(`raised it to cluster version ${CLUSTER_VERSION + 1}`);
 
   writeFileSync(path, original);
   expect(await clusterAt(await cluster.restart(0))).toMatchObject({ version: CLUSTER_VERSION });

@@ -1,7 +1,8 @@
-/** Data folders that earlier releases wrote open whole under `npm start`. */
+/** Data folders that earlier releases wrote migrate and read back whole under `npm start`, with no other command. */
 // @module-tag redis
 import { join } from 'node:path';
 import type { BrokerQueries } from '@ringwatch/broker-client';
+import { CLUSTER_VERSION } from '@ringwatch/cluster';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
 import { clusterAt } from '../cluster/cluster-state.ts';
@@ -18,6 +19,7 @@ import {
   REPORTS_ONLY_RELEASES,
   SINGLE_BROKER_RELEASE,
 } from './fixture-reports.ts';
+import { expectHistogramsAndDeltas } from './new-features.ts';
 import {
   connect,
   expectAcknowledged,
@@ -26,7 +28,6 @@ import {
   openFixture,
   WAIT,
 } from './read-back.ts';
-import { expectOtlpOfVersion10 } from './unfinalised-otlp.ts';
 import { expectPromotedAttribute, expectRetirementsAndRetentions } from './version-10-read-back.ts';
 import { expectBatch, expectBlocks, expectLauncherRecords, expectSettings } from './version-11-read-back.ts';
 import { BLOCK_BATCH, WINDOW_BATCH } from './version-11-series.ts';
@@ -52,11 +53,6 @@ type Case = FixtureId & { readonly brokers: number };
 
 const LAST_RELEASE = '0.5.0';
 const RELEASES_WITH_BACKUPS = [LAST_RELEASE, '0.4.0', '0.3.0'];
-/**
- * The releases with an older cluster version. A migration from the single-broker release bootstraps a new
- * cluster, which starts finalised.
- */
-const UNFINALISED_RELEASES = new Set(['3ab8ab0', '0eb16cb', '0.2.0', '0.3.0', '0.4.0']);
 
 const CASES: Case[] = [
   ...[LAST_RELEASE, ...RELEASES_BEFORE_VERSION_11].flatMap((release) =>
@@ -67,10 +63,10 @@ const CASES: Case[] = [
   { release: SINGLE_BROKER_RELEASE, store: 'embedded', stop: 'killed', brokers: 1 },
 ];
 
-/** `npm test` opens the last release's data and four older formats, on both stores in turn. */
+/** `npm test` opens every format, on both stores in turn. */
 function isQuick({ release, store, stop, brokers }: Case): boolean {
   if (release === SINGLE_BROKER_RELEASE) return brokers === 1;
-  const releases = store === 'embedded' ? [LAST_RELEASE, '0.3.0'] : ['0.4.0', '0.2.0'];
+  const releases = store === 'embedded' ? [LAST_RELEASE, '0.3.0', '0eb16cb'] : ['0.4.0', '0.2.0', '3ab8ab0'];
   return stop === 'killed' && releases.includes(release);
 }
 
@@ -150,9 +146,9 @@ for (const one of CASES) {
         await expectDocuments(system, version8);
         await expectElection(system, brokers[0] as BrokerQueries);
       }
-      if (version10 !== undefined && version11 === undefined) await expectOtlpOfVersion10(system);
-      const hasHint = (): boolean => system.output().includes(`ringwatch --broker ${system.broker} finalise`);
-      await expect.poll(hasHint, { timeout: 10_000 }).toBe(UNFINALISED_RELEASES.has(id.release));
+      await expectHistogramsAndDeltas(system);
+      const readVersion = async () => (await clusterAt({ http: system.broker })).version;
+      await expect.poll(readVersion, WAIT).toBe(CLUSTER_VERSION);
       expect(await system.stop()).toBe(0);
     },
   );

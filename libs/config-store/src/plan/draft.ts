@@ -22,7 +22,7 @@ import {
   type Reference,
 } from '../write/references.ts';
 import { normalizeDocument } from '../write/normalize.ts';
-import { checkChange, type AlertRuleChecks, type WriteChecks } from '../write/write-checks.ts';
+import { checkChange, type WriteChecks } from '../write/write-checks.ts';
 
 const ISSUES_PER_DOCUMENT_MAX = 20;
 
@@ -106,32 +106,11 @@ export class Draft {
     return read;
   }
 
-  /** Runs the checks that need the complete set. @throws {Fault} if the cluster version is unknown. */
-  async check({ alertRules: checks, checkDashboard }: WriteChecks, allowBroken: boolean): Promise<void> {
-    let isFinalised: Promise<boolean> | undefined;
-    let hasRuleFiles: Promise<boolean> | undefined;
-    let hasBuckets: Promise<boolean> | undefined;
-    const cached: AlertRuleChecks | undefined = checks && {
-      check: (rule) => checks.check(rule),
-      isFinalised: () => (isFinalised ??= checks.isFinalised()),
-      hasRuleFiles: () => (hasRuleFiles ??= checks.hasRuleFiles?.() ?? Promise.resolve(false)),
-      hasDropRules: () => checks.hasDropRules?.() ?? Promise.resolve(false),
-      hasPromotedAttributes: () => checks.hasPromotedAttributes?.() ?? Promise.resolve(false),
-      hasRollupRetention: () => checks.hasRollupRetention?.() ?? Promise.resolve(false),
-      hasOtlpOptions: () => checks.hasOtlpOptions?.() ?? Promise.resolve(false),
-      hasHistograms: () => checks.hasHistograms?.() ?? Promise.resolve(false),
-      hasBuckets: () => (hasBuckets ??= checks.hasBuckets?.() ?? Promise.resolve(false)),
-      checkSelector: (selector) => checks.checkSelector?.(selector),
-    };
-    let unavailable: Fault | undefined;
+  /** Runs the checks that need the complete set. */
+  async check(checks: WriteChecks, allowBroken: boolean): Promise<void> {
     for (const change of this.#changes) {
       await this.#slices.pause();
-      await checkChange(change, { alertRules: cached, checkDashboard }, allowBroken).catch(
-        (error: unknown) => {
-          if (toFault(error).code === 'unavailable') unavailable = toFault(error);
-          else this.refuse(change, error);
-        },
-      );
+      this.attempt(change, () => checkChange(change, checks, allowBroken));
     }
     for (const reference of [...SETTINGS_REFERENCES, QUERY_REFERENCE]) await this.#checkReferences(reference);
     for (const [family, stored] of this.#stored) {
@@ -146,7 +125,6 @@ export class Draft {
       const writes = changes.filter(({ text }) => text !== undefined);
       this.attempt(whole, () => checkDashboardBytes(storedBytes, writes));
     }
-    if (unavailable !== undefined && this.errors.length === 0) throw unavailable;
   }
 
   /** Returns the result of `check`, or records its fault as an error of `named`. */

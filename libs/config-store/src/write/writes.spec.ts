@@ -2,10 +2,9 @@ import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { expect, onTestFinished, test } from 'vitest';
 import { dashboardsContract } from '../dashboards/dashboards.suite.ts';
 import { historyContract } from '../history/history.suite.ts';
-import { ConfigWriter, SourceOfTruth } from '../index.ts';
 import { planContract } from '../plan/plan.suite.ts';
 import { queryWritesContract } from './query-writes.suite.ts';
-import { observedWriter, STORAGE } from './writer.suite.ts';
+import { observedWriter } from './writer.suite.ts';
 
 async function open(): Promise<EmbeddedConsul> {
   const kv = await EmbeddedConsul.open();
@@ -30,17 +29,4 @@ test('a full embedded Consul drops old history, and then writes without history'
   expect(kept).toEqual([19, 18, 17, 16, 15, 14].map(rule));
   await kv.put('other/last', Buffer.alloc(506 * 1024));
   expect((await writer.put('alert-rules', 'a', rule(20))).history).toMatch(/^not recorded: KV store is full/);
-});
-
-test('credentials in a storage cluster require a finalised cluster', async () => {
-  let isFinalised = false;
-  const alertRules = { check: () => undefined, isFinalised: async () => isFinalised };
-  const writer = new ConfigWriter({ authority: new SourceOfTruth(await open()), alertRules });
-  const value = { mode: 'standalone' as const, addresses: ['a:1'], credentials: 'far' };
-  await expect(writer.put('storage-clusters', 'far', value)).rejects.toThrow('ringwatch finalise');
-  const { errors } = await writer.plan({ documents: [{ family: 'storage-clusters', key: 'far', value }] });
-  expect(errors).toMatchObject([{ reason: 'old_cluster_version' }]);
-  await writer.put('query-storages', 's', { ...STORAGE, credentials: 'far' });
-  isFinalised = true;
-  expect((await writer.put('storage-clusters', 'far', value)).changed).toBe(true);
 });

@@ -225,6 +225,8 @@ export interface BrokerResponses {
       readonly slowResource?: string;
       readonly zone: string;
       readonly weight: number;
+      /** True while the broker keeps the cluster at its version */
+      readonly holdsVersion?: boolean;
       /** True if the broker should lead no partition */
       readonly inMaintenance: boolean;
       /** Highest cluster version that the broker supports */
@@ -513,8 +515,6 @@ export interface BrokerResponses {
       /** Log index */
       readonly index: number;
     }>;
-    /** Use applied. The sum of the applied indexes of all partitions; 0 when applied is empty */
-    readonly logIndex: number;
     /** The rejected reports */
     readonly items: ReadonlyArray<{
       /** Zero-based index in the request */
@@ -748,12 +748,6 @@ export interface BrokerResponses {
     readonly hosts: number;
     readonly log: {
       readonly id: string;
-      /** Use partitions. The sum over all partitions */
-      readonly firstIndex: number;
-      /** Use partitions. The sum over all partitions */
-      readonly appliedIndex: number;
-      /** Use partitions. The sum over all partitions */
-      readonly flushedIndex: number;
       /** Bytes */
       readonly sizeBytes: number;
       /** Bytes */

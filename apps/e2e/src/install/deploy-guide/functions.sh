@@ -20,5 +20,5 @@ api() { https -H "authorization: Bearer $(cat "$RINGWATCH_TOKEN_FILE")" "$RINGWA
 # Deploys and pushes the inventory, and prints the processes that were started or restarted.
 redeploy() {
   npx ringwatch deploy inventory.yaml > /dev/null
-  bash deployment/push.sh --warm | awk '/^== / { machine = $2 } /started$/ { print machine, $0 }'
+  bash deployment/push.sh | awk '/^== / { machine = $2 } /started$/ { print machine, $0 }'
 }

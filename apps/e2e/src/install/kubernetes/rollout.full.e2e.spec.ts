@@ -71,17 +71,19 @@ test('a release of 0.3.0 upgrades with its values, Secrets, members and series',
   const series = await cluster.awaitSeries(uptime, 2);
   const members = await cluster.listMembers();
   expect(members.map(({ version }) => version)).toEqual([9, 9, 9]);
-  const writes = await writeDuring(cluster, kubelet, 'upgrade', () => upgrade().then(awaitRollout));
-  expect(listNames()).toEqual(ROLLOUT_ORDER);
-  // The pods of 0.3.0 have no preStop hook. This also shows that the writer detects a missing hook.
-  expect(writes.failures.map(({ kind }) => kind)).toContain('unreachable');
+  const writes = await writeDuring(cluster, kubelet, 'upgrade', () => sleep(2_000));
+  await upgrade();
+  // The first upgraded broker meets its outdated peers, and the rollout stops until all pods are deleted.
+  await expect.poll(listCrashed, WAIT).toEqual(['ringwatch-broker-2']);
+  const selector = 'app.kubernetes.io/name=ringwatch,app.kubernetes.io/component=broker';
+  await cluster.api.kubectl('delete', 'pods', '--selector', selector);
+  await awaitRollout();
   await cluster.machine.stopAll();
   const restartSeconds = Date.now() / 1_000;
   await cluster.startPods(isStateless);
   await cluster.awaitSeries(`timestamp(uptime_seconds{job="ringwatch"}) > ${restartSeconds}`, 2);
   expect(await cluster.awaitSeries(uptime, 2)).toEqual(expect.arrayContaining(series));
   await cluster.awaitSeries(`sum(count_over_time(upgrade[1h])) >= ${writes.acknowledged}`, 1);
-  await cluster.machine.eventually(() => cluster.ringwatch('finalise'));
   expect((await cluster.listMembers()).map(({ id }) => id)).toEqual(members.map(({ id }) => id));
 });
 

@@ -189,7 +189,6 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
     },
   ],
   ['RingwatchNativeHistogramsDropped', dropping('native_histogram')],
-  ['RingwatchDeltaMetricsDropped', dropping('delta', END)],
   ['RingwatchResourcesCollide', dropping('resource_collision', END)],
   ['RingwatchSenderRejected', dropping('http_413', END)],
   ['RingwatchValuesConflict', { ringwatch_samples_conflicting_total: counter(0, 1) }],

@@ -9,7 +9,7 @@ export type {
   RunRuleQuery,
   WriteSamples,
 } from './evaluation/ports.ts';
-export { NOT_DURABLE, RuleEvaluator } from './evaluation/rule-evaluator.ts';
+export { RuleEvaluator } from './evaluation/rule-evaluator.ts';
 export { encodeRules, LISTING_BYTES_MAX } from './evaluation/rules-json.ts';
 export {
   CHART_URL,

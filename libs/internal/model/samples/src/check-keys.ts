@@ -18,7 +18,7 @@ const PLAIN_NAME = /^(?!__)[a-zA-Z_:][\w:]*\{/;
 const PLAIN_LABEL = /(?!__)([a-zA-Z_]\w*)="([^"\\\n]+)"(?:,(?!$)|\}$)/y;
 
 /** Returns the samples with canonical keys, under the hosts that their labels determine. */
-export function checkSampleKeys(sent: SampleBatch): Omit<SampleRequest, 'metadata' | 'unsupported'> {
+export function checkSampleKeys(sent: SampleBatch): Omit<SampleRequest, 'metadata'> {
   const batch = new SampleBatch();
   const invalid = new InvalidSeries();
   let hasParts = false;

@@ -6,7 +6,6 @@ export {
   SAMPLE_KEY_BYTES_MAX,
   type RequestHistograms,
   type SampleRequest,
-  type UnsupportedKind,
 } from './sample-request.ts';
 export { addSampleLine, hostOfKey, isSampleLine, toSampleLines, type SampleLine } from './sample-line.ts';
 export {

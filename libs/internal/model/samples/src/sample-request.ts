@@ -4,9 +4,6 @@ import { preview } from '@ringwatch/metrics';
 import type { MetricMetadata } from './metric-metadata.ts';
 import type { SampleBatch } from './sample-batch.ts';
 
-/** Kinds of data that a request may contain, but that ringwatch does not store. */
-export type UnsupportedKind = 'native_histogram' | 'exemplar' | 'delta';
-
 export interface SampleRequest {
   /** Samples with well-formed keys. Their hosts, sizes and timestamps are not checked yet. */
   readonly batch: SampleBatch;
@@ -16,9 +13,8 @@ export interface SampleRequest {
    * samples before that series; the default is 0.
    */
   readonly invalid: { readonly count: number; readonly first: Fault; readonly arrival?: number } | undefined;
-  readonly unsupported: Readonly<Partial<Record<UnsupportedKind, number>>>;
-  /** The name of the first metric of each unsupported kind, if it is known. */
-  readonly unsupportedMetrics?: Readonly<Partial<Record<UnsupportedKind, string>>>;
+  /** The number of exemplars, which are not stored. Default: 0. */
+  readonly exemplars?: number;
   /** Called for refused samples of `batch`. `position` is their start in the host, or 0 if unknown. */
   readonly onRefused?: (hostId: string, position: number, count: number) => void;
   /** The native histograms, from `HistogramWriter.finish`. The other fields cover only floats. */

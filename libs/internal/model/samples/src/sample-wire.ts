@@ -65,7 +65,7 @@ export function decodeSampleBatch(
   for (let left = reader.u32(); left > 0; left--) readHost(reader, batch.of(reader.text()), budget);
   reader.expectEnd('host');
   const checked = options?.isTrusted === true ? { batch, invalid: undefined } : checkSampleKeys(batch);
-  return { ...checked, metadata, unsupported: {} };
+  return { ...checked, metadata };
 }
 
 function readHost(reader: BatchReader, host: HostSamples, budget: RequestBudget): void {

@@ -2,13 +2,8 @@
 # Installs the ringwatch processes of this folder on this machine. It is idempotent, and restarts a process only
 # if its package, its unit or a file that it reads only at startup has changed.
 #
-# usage: bash install.sh [--warm] [APP]
+# usage: bash install.sh [APP]
 set -euo pipefail
-warm=
-if [[ ${1:-} == --warm ]]; then
-  warm=$1
-  shift
-fi
 only=${1:-}
 umask 022
 cd "$(dirname "$0")"
@@ -75,7 +70,7 @@ start_process() {
     echo "$app: started"
     return
   fi
-  bash wait-ready.sh ${warm:+"$warm"} "$app"
+  bash wait-ready.sh "$app"
   echo "$app: restarted"
 }
 

@@ -1,15 +1,20 @@
 #!/bin/bash
 # Copies each machine's folder over SSH and runs its install.sh, one machine at a time. It stops at the first
 # failure, so that a bad change reaches only one broker. Then it waits until all processes are ready.
-# With --warm, it continues after a restarted broker only when that broker has loaded its recent samples.
+# With --together, it first stops all brokers, for an upgrade that cannot roll.
 #
-# usage: bash push.sh [--warm] [MACHINE...]
+# usage: bash push.sh [--together] [MACHINE...]
 set -euo pipefail
-warm=
-if [[ ${1:-} == --warm ]]; then
-  warm=$1
+together=false
+while [[ ${1:-} == --* ]]; do
+  case $1 in
+    --together) together=true ;;
+    # The default: after a restart, a broker must load its recent samples before the next one restarts.
+    --warm) ;;
+    *) break ;;
+  esac
   shift
-fi
+done
 cd "$(dirname "$0")"
 
 fail() {
@@ -25,6 +30,10 @@ install=$become_root'
   tar -xf - -C "$folder" --no-same-owner
   $sudo bash "$folder/install.sh"'
 wait_ready=$become_root'; $sudo bash /var/lib/ringwatch-install/wait-ready.sh'
+# Without its record, install.sh starts a broker and does not wait for it.
+stop_broker=$become_root'
+  [ ! -e /etc/systemd/system/ringwatch-broker.service ] || $sudo systemctl stop ringwatch-broker
+  $sudo rm -f /var/lib/ringwatch-install/broker.started'
 
 [[ ! -e incomplete ]] || fail 'the last "ringwatch deploy" did not finish; run it again'
 machines=()
@@ -37,13 +46,20 @@ for name in "$@"; do
   machines+=("$line")
 done
 
+for machine in "${machines[@]}"; do
+  read -r name target <<< "$machine"
+  if ! $together || [[ ! -d machines/$name/broker ]]; then continue; fi
+  ssh "$target" "$stop_broker" < /dev/null || fail "the broker on $name could not be stopped"
+  echo "stopped the broker on $name"
+done
+
 # An upgrade must reach all brokers before the other processes.
 for app in broker ''; do
   for machine in "${machines[@]}"; do
     read -r name target <<< "$machine"
     [[ -d machines/$name/$app ]] || continue
     echo "== $name"
-    tar -cf - -C "machines/$name" . | ssh "$target" "$install $warm $app" ||
+    tar -cf - -C "machines/$name" . | ssh "$target" "$install $app" ||
       fail "the installation on $name failed; correct the cause, and run this script again"
   done
 done

@@ -1,14 +1,9 @@
 #!/bin/bash
 # Waits until all ringwatch processes of this machine are ready, or until APP serves requests, even if degraded.
-# With --warm, a broker must also have loaded its recent samples.
+# If APP is the broker, it must also have loaded its recent samples.
 #
-# usage: bash wait-ready.sh [--warm] [APP]
+# usage: bash wait-ready.sh [APP]
 set -euo pipefail
-warm=false
-if [[ ${1:-} == --warm ]]; then
-  warm=true
-  shift
-fi
 only=${1:-}
 pattern='^\{"status":"ready"'
 if [[ -n $only ]]; then pattern='^\{"status":"(ready|degraded)"'; fi
@@ -34,5 +29,5 @@ wait_for() {
 while read -r -u 3 app _ url _; do
   if [[ $url == - || (-n $only && $only != "$app") ]]; then continue; fi
   wait_for "$app" "$url" 120
-  if $warm && [[ $app == broker ]]; then wait_for "$app" "$url?warm=true" 900; fi
+  if [[ $only == broker ]]; then wait_for "$app" "$url?warm=true" 900; fi
 done 3< "$(dirname "$0")/processes.txt"

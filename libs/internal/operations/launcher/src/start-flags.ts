@@ -27,6 +27,7 @@ export const START_OPTIONS = {
   save: { type: 'boolean' },
   unset: { type: 'string', multiple: true },
   'replace-redis': { type: 'boolean' },
+  'hold-version': { type: 'boolean' },
   json: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
   version: { type: 'boolean' },

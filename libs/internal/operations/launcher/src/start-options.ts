@@ -55,6 +55,7 @@ export interface StartOptions {
   /** The settings that `--unset` names. */
   readonly unset?: readonly string[];
   readonly replacesRedis?: boolean;
+  readonly holdsVersion?: boolean;
   /** Set by `--save`. */
   readonly toSave?: Settings;
 }
@@ -121,6 +122,7 @@ function toOptions(
     ...urls,
     data,
     ...(values['replace-redis'] === true && { replacesRedis: true }),
+    ...(values['hold-version'] === true && { holdsVersion: true }),
     ...(values.json === true && { json: true }),
     ...(receivers !== undefined && { receivers: resolve(cwd, receivers) }),
     ...(prometheusConfig !== undefined && { prometheusConfig: resolve(cwd, prometheusConfig) }),

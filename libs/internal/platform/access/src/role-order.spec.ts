@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { readAccess } from './access-document.ts';
 import { AccessRules } from './access-rules.ts';
-import { hasRoleList } from './role-order.ts';
 
 const ISSUER = 'https://id.example';
 const rulesWith = (roles: string): string =>
@@ -18,7 +17,6 @@ test.each([
 ])('the first entry of %s wins, also after the file is rewritten', (roles) => {
   const rewritten = JSON.stringify(readAccess(rulesWith(roles)), undefined, 2);
   expect([roleIn(rulesWith(roles)), roleIn(rewritten)]).toEqual(['viewer', 'viewer']);
-  expect(hasRoleList(rewritten)).toBe(roles.startsWith('['));
 });
 
 test.each(['[["a"]]', '["a"]', '[["a","nobody"]]', '[["a","viewer"],["a","admin"]]', '{"1":{"2":3}}'])(

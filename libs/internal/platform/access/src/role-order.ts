@@ -33,12 +33,6 @@ export function withOrderedRoles(issuers: Issuers, text: string): Issuers {
   return Object.fromEntries(entries);
 }
 
-/** Whether valid access rules have a role map in list form, which release 3ab8ab0 rejects. */
-export function hasRoleList(text: string): boolean {
-  const { issuers = {} } = JSON.parse(text) as { readonly issuers?: Issuers };
-  return Object.values(issuers).some(({ roles }) => Array.isArray(roles));
-}
-
 function prefixKey(string: string, colon: string | undefined): string {
   return colon === undefined ? string : `"_${string.slice(1)}`;
 }

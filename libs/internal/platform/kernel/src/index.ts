@@ -33,7 +33,6 @@ export {
   wallMsOf,
   GuardedClock,
 } from './guarded-clock.ts';
-export { FEATURE_VERSIONS, type ClusterFeature, hasFeature } from './cluster-features.ts';
 export { WINDOW_MS_MAX, type CountedRow, RecentCounts } from './recent-counts.ts';
 export { RESERVE_FRACTION, UNKNOWN_CLIENT, Holdings, Shares, SharedSlots } from './shares.ts';
 export { closeIdleSockets } from './socket-pool.ts';

@@ -3,7 +3,7 @@ import { decodeJson } from './decode-json.ts';
 import { decodeProtobuf } from './decode-protobuf.ts';
 import { OTLP_LIMITS } from './limits.ts';
 import type { AnyValue, ExportRequest } from './messages.ts';
-import { attributesOf, FINALISED, linesOf, requestOf, toJson, toProtobuf } from './requests.suite.ts';
+import { attributesOf, linesOf, requestOf, toJson, toProtobuf } from './requests.suite.ts';
 import { translate } from './translate.ts';
 
 /** A length-delimited field of less than 128 bytes, in hex. */
@@ -29,10 +29,8 @@ test('summaries, flags and exemplars have the field numbers of OTLP', () => {
     field('4a', field('0a', '5001', '4200'), '1002'),
   ]) {
     const request = translate(fromHex(metricHex(data)));
-    expect([linesOf(request)[0], request.unsupported]).toEqual([
-      expect.stringMatching(/stale/),
-      { exemplar: 1 },
-    ]);
+    expect(linesOf(request)[0]).toMatch(/stale/);
+    expect(request.exemplars).toBe(1);
   }
 });
 
@@ -79,7 +77,7 @@ test.each([
   });
   const request = requestOf([{ name: 'h', exponentialHistogram: { aggregationTemporality: 1, dataPoints } }]);
   expect(toJson(request).length).toBeLessThan(OTLP_LIMITS.bodyBytesMax);
-  const { histograms } = translate(recode(request), [], FINALISED);
+  const { histograms } = translate(recode(request));
   expect(histograms?.count).toBe(8_192);
   expect(histograms?.invalid).toBeUndefined();
 });

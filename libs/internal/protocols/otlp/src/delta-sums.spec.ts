@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { DataPoint, Metric } from './messages.ts';
-import { attributesOf, CUMULATIVE, DELTA, FINALISED, linesOf, requestOf } from './requests.suite.ts';
+import { attributesOf, CUMULATIVE, DELTA, linesOf, requestOf } from './requests.suite.ts';
 import { translate } from './translate.ts';
 
 const LABEL = '__temporality__="delta"';
@@ -8,7 +8,7 @@ const deltas = (...points: DataPoint[]) => ({
   aggregationTemporality: DELTA,
   dataPoints: points.map((point) => ({ timeUnixNano: 7_000_000n, ...point })),
 });
-const translateAll = (...metrics: Metric[]) => translate(requestOf(metrics), [], FINALISED);
+const translateAll = (...metrics: Metric[]) => translate(requestOf(metrics));
 
 test('deltas get the names and the types of their totals, and the temporality label', () => {
   const buckets = { count: 3n, sum: 2, explicitBounds: [1], bucketCounts: [1n, 2n] };
@@ -26,13 +26,12 @@ test('deltas get the names and the types of their totals, and the temporality la
     `h_bucket{${LABEL},le="+Inf"} 3 7`,
   ]);
   expect(request.metadata.map(({ type }) => type)).toEqual(['counter', 'gauge', 'histogram']);
-  expect(request.unsupported).toEqual({});
 });
 
 test('points that share a series and a millisecond are added up, across resources', () => {
   const sum = deltas({ asInt: 1n }, { asInt: 2n, timeUnixNano: 7_999_999n }, { asInt: 4n, timeUnixNano: 0n });
   const { resourceMetrics = [] } = requestOf([{ name: 'm', sum }]);
-  const request = translate({ resourceMetrics: [...resourceMetrics, ...resourceMetrics] }, [], FINALISED);
+  const request = translate({ resourceMetrics: [...resourceMetrics, ...resourceMetrics] });
   expect(linesOf(request)).toEqual([`m{${LABEL}} 6 7`, `m{${LABEL}} 8 0`]);
   request.onRefused?.('job:', 0, 1);
   expect(request.countRefusedPoints()).toBe(4);
@@ -75,6 +74,6 @@ test.each([
   });
   const attribute = { '..temporality..': value };
   expect(linesOf(translateAll(metricWith(attribute)))).toEqual([line]);
-  const promoted = translate(requestOf([metricWith({})], attribute), ['..temporality..'], FINALISED);
+  const promoted = translate(requestOf([metricWith({})], attribute), ['..temporality..']);
   expect(linesOf(promoted)).toEqual([line]);
 });

@@ -2,13 +2,13 @@ import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import type { DataPoint, ExponentialBuckets } from './messages.ts';
-import { CUMULATIVE, FINALISED, linesOf, requestOf } from './requests.suite.ts';
+import { CUMULATIVE, linesOf, requestOf } from './requests.suite.ts';
 import { responseOf } from './response.ts';
 import { translate } from './translate.ts';
 
 function translatePoints(...dataPoints: DataPoint[]) {
   const metric = { name: 'e', exponentialHistogram: { aggregationTemporality: CUMULATIVE, dataPoints } };
-  return translate(requestOf([metric]), [], FINALISED);
+  return translate(requestOf([metric]));
 }
 
 /** Returns the values of a point's cells by part. The anchor has the name ''. */

@@ -15,7 +15,7 @@ import {
   type MessageName,
   type Scalar,
 } from './messages.ts';
-import { FINALISED, linesOf, toJson, toProtobuf } from './requests.suite.ts';
+import { linesOf, toJson, toProtobuf } from './requests.suite.ts';
 import { StartZeros } from './start-zeros.ts';
 import { translate } from './translate.ts';
 
@@ -86,9 +86,8 @@ function translateWith(seed: number, request: ExportRequest) {
   if (seed % 5 === 0) return translate(request);
   const zeros = seed % 5 === 1 ? new StartZeros(() => true).forRequest() : undefined;
   return translate(request, [], {
-    ...FINALISED,
     zeros,
-    replacedAttributes: seed % 3 === 0 ? 'keep' : 'warn',
+    keepsAttributes: seed % 3 === 0,
   });
 }
 

@@ -1,19 +1,20 @@
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
+import { DEFAULT_HISTOGRAM_LIMITS } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
 import type { DataPoint, Metric } from './messages.ts';
 import { OtlpReceiver, type OtlpSettings } from './receiver.ts';
-import { attributesOf, CUMULATIVE, DELTA, FINALISED, linesOf, requestOf } from './requests.suite.ts';
+import { attributesOf, CUMULATIVE, DELTA, linesOf, requestOf } from './requests.suite.ts';
 
 const DEFAULTS = { countsFromStart: false, keepsAttributes: false };
 const FROM_START = { ...DEFAULTS, countsFromStart: true };
 const OLDEST_MS = 10;
 const SERVICE = { 'service.name': 'shop', 'service.instance.id': 'a' };
 
-function start(options: OtlpSettings['options']) {
+function start(options: Omit<OtlpSettings, 'histogramLimits'>) {
   const receiver = new OtlpReceiver({
     clock: new FakeClock(),
-    settings: () => ({ ...FINALISED, options }),
+    settings: () => ({ histogramLimits: DEFAULT_HISTOGRAM_LIMITS, ...options }),
     acceptsTime: (_, timeMs) => timeMs >= OLDEST_MS,
     readValues: () => Promise.resolve([]),
   });
@@ -122,7 +123,7 @@ test('an attribute whose value survives causes no warning', async () => {
   expect((await send(counter(20, 30, { job: 'x' }))).warning).toBeUndefined();
 });
 
-async function alternate(options: OtlpSettings['options'], temporality: number, other = {}) {
+async function alternate(options: Omit<OtlpSettings, 'histogramLimits'>, temporality: number, other = {}) {
   const { send } = start(options);
   await send(counter(20, 30, {}, temporality));
   await send(counter(21, 31, {}, temporality), other);
@@ -151,9 +152,4 @@ test('the warning about an up-down counter does not recommend deltas', async () 
 test('replicas that export deltas get no warning, even if their resources differ', async () => {
   expect((await alternate(DEFAULTS, DELTA)).warning).toBeUndefined();
   expect((await alternate(DEFAULTS, DELTA, { pid: '2' })).warning).toBeUndefined();
-});
-
-test('before cluster version 11, replicas and replaced attributes cause no warning', async () => {
-  expect((await alternate(undefined, CUMULATIVE)).warning).toBeUndefined();
-  expect((await start(undefined).send(counter(20, 30, { job: 'x' }), SERVICE)).warning).toBeUndefined();
 });

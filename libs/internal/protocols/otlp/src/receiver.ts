@@ -10,11 +10,9 @@ import { translate } from './translate.ts';
 
 export interface OtlpSettings {
   readonly promotedKeys?: readonly string[] | undefined;
-  /** Undefined while the cluster does not store native histograms. */
-  readonly histogramLimits?: HistogramLimits | undefined;
-  readonly hasDeltas: boolean;
-  /** Undefined below cluster version 11. The warnings about start times and attributes are then off too. */
-  readonly options?: { readonly countsFromStart: boolean; readonly keepsAttributes: boolean } | undefined;
+  readonly histogramLimits: HistogramLimits;
+  readonly countsFromStart: boolean;
+  readonly keepsAttributes: boolean;
 }
 
 export interface OtlpReceiverOptions {
@@ -49,21 +47,15 @@ export class OtlpReceiver {
     decoded: ExportRequest,
     write: (request: SampleRequest) => Promise<Stored>,
   ): Promise<Receipt> {
-    const { promotedKeys, histogramLimits, hasDeltas, options } = this.#settings();
-    const zeros = options?.countsFromStart ? this.#zeros.forRequest() : undefined;
-    const replacedAttributes = options && (options.keepsAttributes ? 'keep' : 'warn');
-    const request = translate(decoded, promotedKeys, {
-      histogramLimits,
-      hasDeltas,
-      replacedAttributes,
-      zeros,
-    });
+    const { promotedKeys, histogramLimits, countsFromStart, keepsAttributes } = this.#settings();
+    const zeros = countsFromStart ? this.#zeros.forRequest() : undefined;
+    const request = translate(decoded, promotedKeys, { histogramLimits, keepsAttributes, zeros });
     const stored = await write(request);
     const isAccepted = sumOutcomes(stored).firstFault === undefined;
     if (isAccepted) zeros?.commit();
     // Distinct resources have distinct start times too, and their message is more specific.
     let collision = this.#resources.find(request.resources, isAccepted);
-    if (options !== undefined) collision ??= await this.#writers.find(request.totals, isAccepted);
+    collision ??= await this.#writers.find(request.totals, isAccepted);
     const warnings = [collision?.detail, request.warning].filter((warning) => warning !== undefined);
     const response = responseOf(request, stored, warnings.length > 0 ? warnings.join('; ') : undefined);
     return { response, stored, collision };

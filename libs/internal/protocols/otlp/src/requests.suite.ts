@@ -1,6 +1,6 @@
 /** Builds export requests in both encodings for the specs. */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import { DEFAULT_HISTOGRAM_LIMITS, type SampleRequest } from '@ringwatch/samples';
+import type { SampleRequest } from '@ringwatch/samples';
 import {
   isMessage,
   MESSAGES,
@@ -14,8 +14,6 @@ import {
 
 export const DELTA = 1;
 export const CUMULATIVE = 2;
-/** The options of `translate` in a finalised cluster. */
-export const FINALISED = { hasDeltas: true, histogramLimits: DEFAULT_HISTOGRAM_LIMITS } as const;
 
 export function attributesOf(values: Readonly<Record<string, string | AnyValue>>): KeyValue[] {
   return Object.entries(values).map(([key, value]) => ({

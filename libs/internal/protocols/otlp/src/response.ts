@@ -1,4 +1,7 @@
-/** The responses to an export. Refused or unsupported data is reported as a partial success. */
+/**
+ * The responses to an export. Refused data is reported as a partial success. Dropped exemplars are not: their
+ * data points are stored, and senders log every partial success.
+ */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { Fault } from '@ringwatch/kernel';
 import type { TranslatedRequest } from './translate.ts';
@@ -11,13 +14,6 @@ export interface ExportResponse {
     readonly errorMessage: string;
   };
 }
-
-const FINALISE = 'upgrade all brokers and run ringwatch finalise';
-/** Exemplars are omitted: their data points are stored, and senders log every partial success. */
-const EXPLANATIONS = [
-  ['native_histogram', `data points of exponential histograms (${FINALISE})`],
-  ['delta', `data points with delta temporality (${FINALISE})`],
-] as const;
 
 interface Outcome {
   readonly written: number;
@@ -35,7 +31,7 @@ export interface Stored extends Outcome {
  * @throws {Fault} the first fault, if all samples were refused. Senders do not retry it.
  */
 export function responseOf(
-  { unsupported, countRefusedPoints }: Pick<TranslatedRequest, 'unsupported' | 'countRefusedPoints'>,
+  { countRefusedPoints }: Pick<TranslatedRequest, 'countRefusedPoints'>,
   stored: Stored,
   warning?: string,
 ): ExportResponse {
@@ -43,12 +39,7 @@ export function responseOf(
   const problems: string[] = [];
   if (firstFault !== undefined)
     problems.push(`${firstFault.detail} (samples stored: ${written}, refused: ${refused})`);
-  let rejected = countRefusedPoints(stored.histograms);
-  for (const [kind, explanation] of EXPLANATIONS) {
-    const count = unsupported[kind] ?? 0;
-    if (count > 0) problems.push(`unsupported ${explanation}: ${count}`);
-    rejected += count;
-  }
+  const rejected = countRefusedPoints(stored.histograms);
   if (warning !== undefined) problems.push(warning);
   if (problems.length === 0) return {};
   const errorMessage = problems.join('; ');
@@ -56,7 +47,7 @@ export function responseOf(
   return { partialSuccess: { rejectedDataPoints: String(rejected), errorMessage } };
 }
 
-/** Adds the fields with which release 0eb16cb described refused samples. Only the JSON encoding has them. */
+/** Adds the fields of the first refusal. Only the JSON encoding has them. */
 export function withRefusalFields(
   response: ExportResponse,
   stored: Stored,

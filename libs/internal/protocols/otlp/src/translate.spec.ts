@@ -1,7 +1,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import type { DataPoint, Metric } from './messages.ts';
-import { attributesOf, CUMULATIVE, DELTA, linesOf, requestOf } from './requests.suite.ts';
+import { attributesOf, CUMULATIVE, linesOf, requestOf } from './requests.suite.ts';
 import { encodeResponse, responseOf } from './response.ts';
 import { translate } from './translate.ts';
 
@@ -98,20 +98,11 @@ test('attributes of every type become labels, and colliding names share one', ()
   ]);
 });
 
-test('before cluster version 11, unsupported data is counted and reported, and the rest is kept', () => {
-  const request = translate(
-    requestOf([
-      { name: 'e', exponentialHistogram: { dataPoints: [{}, {}] } },
-      { name: 'd', sum: { aggregationTemporality: DELTA, dataPoints: [{ asInt: 1n }] } },
-      gauge('g', { asInt: 1n, exemplars: [{}, {}, {}, {}] }),
-    ]),
-  );
+test('exemplars are counted, and are no partial success', () => {
+  const request = translate(requestOf([gauge('g', { asInt: 1n, exemplars: [{}, {}, {}, {}] })]));
   expect(linesOf(request)).toEqual(['g 1 7']);
-  expect(request.unsupported).toEqual({ native_histogram: 2, delta: 1, exemplar: 4 });
-  expect(responseOf(request, STORED).partialSuccess).toEqual({
-    rejectedDataPoints: '3',
-    errorMessage: expect.stringMatching(/exponential.*finalise\): 2; .*delta.*finalise\): 1$/) as unknown,
-  });
+  expect(request.exemplars).toBe(4);
+  expect(responseOf(request, STORED)).toEqual({});
 });
 
 test('exemplars cause no partial success', () => {

@@ -2,13 +2,13 @@
 import { Fault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import {
+  DEFAULT_HISTOGRAM_LIMITS,
   hostOfSeries,
   RequestBudget,
   SampleBatch,
   type HistogramLimits,
   type MetricMetadata,
   type SampleRequest,
-  type UnsupportedKind,
 } from '@ringwatch/samples';
 import {
   exportLabel,
@@ -77,13 +77,10 @@ export interface TranslatedRequest extends SampleRequest {
   }) => number;
 }
 
-/** The defaults are those of a cluster below version 11. */
 export interface TranslateOptions {
-  /** Without them, exponential histograms are unsupported. */
-  readonly histogramLimits?: HistogramLimits | undefined;
-  readonly hasDeltas?: boolean;
-  /** What happens to an attribute whose label is set otherwise. By default it is lost without a warning. */
-  readonly replacedAttributes?: 'warn' | 'keep' | undefined;
+  readonly histogramLimits?: HistogramLimits;
+  /** Keeps an attribute whose label is set otherwise. By default it is lost, with a warning. */
+  readonly keepsAttributes?: boolean;
   /** Without it, no sample is added at a start time. */
   readonly zeros?: RequestZeros | undefined;
 }
@@ -99,20 +96,19 @@ export function translate(
 ): TranslatedRequest {
   const translation = new Translation(new Set(promotedKeys), options);
   for (const resource of resourceMetrics) translation.addResource(resource);
-  const { batch, metadata, invalid, unsupported, unsupportedMetrics, refused, exponential } = translation;
+  const { batch, metadata, invalid, exemplars, refused, exponential } = translation;
   return {
     batch,
-    histograms: exponential?.finish(),
+    histograms: exponential.finish(),
     resources: translation.resources,
     totals: translation.totals,
     warning: translation.warning,
     metadata: [...metadata.values()],
     invalid,
-    unsupported,
-    unsupportedMetrics,
+    exemplars,
     onRefused: (hostId, position, count) => refused.refuse(hostId, position, count),
     countRefusedPoints: (histograms) => {
-      const refusedHistograms = histograms && exponential?.countRefusedPoints(histograms);
+      const refusedHistograms = histograms && exponential.countRefusedPoints(histograms);
       return refused.count + (invalid?.count ?? 0) + (refusedHistograms ?? 0);
     },
   };
@@ -126,13 +122,12 @@ interface Resource extends TranslatedResource {
 class Translation {
   readonly batch = new SampleBatch();
   readonly metadata = new Map<string, MetricMetadata>();
-  readonly unsupported: Partial<Record<UnsupportedKind, number>> = {};
-  readonly unsupportedMetrics: Partial<Record<UnsupportedKind, string>> = {};
+  exemplars = 0;
   invalid: { count: number; readonly first: Fault; readonly arrival: number } | undefined;
   readonly refused = new RefusedPoints();
   readonly resources: Resource[] = [];
   readonly totals: Total[] = [];
-  readonly exponential: ExponentialSamples | undefined;
+  readonly exponential: ExponentialSamples;
   warning: string | undefined;
   readonly #budget = new RequestBudget();
   readonly #zeroBudget = new RequestBudget();
@@ -142,7 +137,7 @@ class Translation {
     private readonly promotedKeys: ReadonlySet<string>,
     private readonly options: TranslateOptions,
   ) {
-    this.exponential = options.histogramLimits && new ExponentialSamples(options.histogramLimits);
+    this.exponential = new ExponentialSamples(options.histogramLimits ?? DEFAULT_HISTOGRAM_LIMITS);
   }
 
   addResource({ resource: { attributes = [] } = {}, scopeMetrics = [] }: ResourceMetrics): void {
@@ -161,11 +156,8 @@ class Translation {
     const { dataPoints = [], aggregationTemporality = 0 } = data;
     if (kind === undefined || dataPoints.length === 0) return;
     const { name: original = '' } = metric;
-    if (kind === 'exponentialHistogram' && this.exponential === undefined)
-      return this.#skip('native_histogram', original, dataPoints.length);
     const temporality = TEMPORALITIES[aggregationTemporality];
     const isDelta = temporality === 'DELTA';
-    if (isDelta && !this.options.hasDeltas) return this.#skip('delta', original, dataPoints.length);
     const metadata = metadataOf(metric, kind, data);
     const { name, type } = metadata;
     if (name === '')
@@ -190,8 +182,8 @@ class Translation {
     const problem = isStale ? undefined : findProblem(kind, point);
     if (problem !== undefined) return this.#reject(name, 1, problem);
     for (const [label, value] of resource.promoted) if (!labels.get(label)) labels.set(label, value);
-    if (this.options.hasDeltas) markTemporality(labels, isDelta);
-    this.#skip('exemplar', name, point.exemplars?.length ?? 0);
+    markTemporality(labels, isDelta);
+    this.exemplars += point.exemplars?.length ?? 0;
     const timeMs = toMs(point.timeUnixNano);
     resource.timesMs.add(timeMs);
     const hostId = hostOfSeries((label) => labels.get(label));
@@ -209,7 +201,7 @@ class Translation {
   #addSamples(series: PointSeries, point: DataPoint, timeMs: number, isStale: boolean): string {
     const { family, hostId } = series;
     if (family.kind === 'exponentialHistogram') {
-      this.exponential?.addPoint(
+      this.exponential.addPoint(
         { hostId, key: series.key, timeMs },
         isStale ? undefined : point,
         family.isDelta,
@@ -237,7 +229,7 @@ class Translation {
     const startMs = toMs(point.startTimeUnixNano);
     if (!zeros.isDue(hostId, series.key, startMs, toMs(point.timeUnixNano))) return;
     if (family.kind === 'exponentialHistogram')
-      return this.exponential?.addZero({ hostId, key: series.key, timeMs: startMs });
+      return this.exponential.addZero({ hostId, key: series.key, timeMs: startMs });
     const host = this.batch.of(hostId);
     for (const { key } of samplesOf(series, toZeroPoint(point))) {
       this.#zeroBudget.charge(1, key.length);
@@ -247,11 +239,9 @@ class Translation {
 
   /** Keeps the attributes that a label of the resource or of a bucket replaces, or reports the first. */
   #handleReplacedLabels({ name, kind }: Family, labels: LabelMap, { identity }: Resource): void {
-    const { replacedAttributes } = this.options;
-    if (replacedAttributes === undefined) return;
     for (const label of [...identity.keys(), BOUND_LABELS[kind]]) {
       if (label === undefined || !labels.get(label)) continue;
-      if (replacedAttributes === 'keep') exportLabel(labels, label);
+      if (this.options.keepsAttributes) exportLabel(labels, label);
       else if (labels.get(label) !== identity.get(label)) this.warning ??= describeLoss(name, label);
     }
   }
@@ -279,12 +269,6 @@ class Translation {
     if (reserved !== undefined)
       this.#reject(name, 1, `an attribute becomes the label "${reserved}", which is not allowed; rename it`);
     return reserved === undefined;
-  }
-
-  #skip(kind: UnsupportedKind, metric: string, count: number): void {
-    if (count === 0) return;
-    this.unsupportedMetrics[kind] ??= metric;
-    this.unsupported[kind] = (this.unsupported[kind] ?? 0) + count;
   }
 
   #reject(metric: string, count: number, problem: string): void {

@@ -1,6 +1,6 @@
 /** Collects the series of one request. Both protocol versions read into it. */
 import { Fault } from '@ringwatch/kernel';
-import { metricName, preview } from '@ringwatch/metrics';
+import { preview } from '@ringwatch/metrics';
 import {
   hostOfSeries,
   isPartKey,
@@ -39,7 +39,6 @@ export class RequestBuilder {
   #hasParts = false;
   readonly #batch = new SampleBatch();
   #invalid: { count: number; readonly first: Fault; readonly arrival: number } | undefined;
-  #histogramMetric: string | undefined;
   /** The histograms before the current series. */
   #earlierHistograms = 0;
   #seriesNumber = 0;
@@ -54,8 +53,7 @@ export class RequestBuilder {
     readonly labels: LabelSpans,
     private readonly fingerprint: Fingerprint,
     private readonly cache: SeriesCache,
-    /** Undefined if histograms are only counted. */
-    private readonly histogramFields: HistogramFields | undefined,
+    private readonly histogramFields: HistogramFields,
   ) {}
 
   beginSeries(): void {
@@ -91,7 +89,7 @@ export class RequestBuilder {
     const { reader } = this;
     reader.at = reader.fieldEnd();
     this.#histograms++;
-    this.histogramFields?.include(tag, start, reader.at);
+    this.histogramFields.include(tag, start, reader.at);
   }
 
   skipExemplar(): void {
@@ -161,25 +159,19 @@ export class RequestBuilder {
     this.takeProblem(
       this.#seriesNumber === 0 ? 'the request' : `the request after series ${this.#seriesNumber}`,
     );
-    const histograms = this.histogramFields?.writer.finish();
-    const unsupported = {
-      ...(this.#histograms > 0 && histograms === undefined && { native_histogram: this.#histograms }),
-      ...(this.#exemplars > 0 && { exemplar: this.#exemplars }),
-    };
-    const request = {
+    const histograms = this.histogramFields.writer.finish();
+    return {
       batch: this.#batch,
       metadata: this.metadata,
       invalid: this.#invalid,
-      unsupported,
+      exemplars: this.#exemplars,
       ...(histograms && { histograms }),
       ...(this.#hasParts && { hasParts: true }),
     };
-    if (this.#histogramMetric === undefined) return request;
-    return { ...request, unsupportedMetrics: { native_histogram: this.#histogramMetric } };
   }
 
   #add(key: string, hostId: string): true {
-    if (this.#histograms > this.#earlierHistograms) this.#addHistograms(key, hostId);
+    if (this.#histograms > this.#earlierHistograms) this.histogramFields.write(hostId, key);
     if (this.#samples === 0) return true;
     const { view } = this.reader;
     const host = this.#batch.of(hostId);
@@ -192,17 +184,12 @@ export class RequestBuilder {
     return true;
   }
 
-  #addHistograms(key: string, hostId: string): void {
-    if (this.histogramFields === undefined) this.#histogramMetric ??= metricName(key);
-    else this.histogramFields.write(hostId, key);
-  }
-
   #refuse(refusal: Refusal): false {
     this.#invalid ??= { count: 0, first: refusal(), arrival: this.#batch.size };
     this.#invalid.count += this.#samples;
     const histograms = this.#histograms - this.#earlierHistograms;
-    if (histograms > 0) this.histogramFields?.writer.refuseSeries(histograms, this.#invalid.first);
-    this.histogramFields?.clear();
+    if (histograms > 0) this.histogramFields.writer.refuseSeries(histograms, this.#invalid.first);
+    this.histogramFields.clear();
     return false;
   }
 }

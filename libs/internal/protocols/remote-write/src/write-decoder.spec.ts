@@ -67,14 +67,14 @@ describe.each([1, 2] as const)('version %i', (version) => {
     expect(request.invalid?.first.detail).toContain(`declares version ${version}.0`);
   });
 
-  test('histograms and exemplars are counted, and unknown fields are skipped', () => {
-    const [histogram, exemplar] = version === 1 ? [field(4), field(3)] : [field(3), field(4)];
+  test('exemplars are counted, and unknown fields are skipped', () => {
+    const exemplar = field(version === 1 ? 3 : 4);
     const request = send({
       ...series('a'),
-      extra: Buffer.concat([histogram, exemplar, exemplar, integer(99, 7)]),
+      extra: Buffer.concat([exemplar, exemplar, integer(99, 7)]),
     });
     expect(keysOf(request)).toEqual(['a']);
-    expect(request).toMatchObject({ invalid: undefined, unsupported: { native_histogram: 1, exemplar: 2 } });
+    expect(request).toMatchObject({ invalid: undefined, exemplars: 2 });
   });
 
   test('a small body cannot expand to an unbounded number of samples', () => {

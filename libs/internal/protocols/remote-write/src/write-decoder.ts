@@ -1,5 +1,11 @@
 import type { Clock } from '@ringwatch/kernel';
-import { HistogramWriter, type FindKey, type HistogramLimits, type SampleRequest } from '@ringwatch/samples';
+import {
+  DEFAULT_HISTOGRAM_LIMITS,
+  HistogramWriter,
+  type FindKey,
+  type HistogramLimits,
+  type SampleRequest,
+} from '@ringwatch/samples';
 import { Fingerprint } from './fingerprint.ts';
 import { HistogramFields } from './histogram-fields.ts';
 import { LabelSpans } from './label-spans.ts';
@@ -39,17 +45,19 @@ export class WriteDecoder {
   /**
    * Returns the valid series of a snappy-compressed body. Malformed protobuf and invalid labels are reported
    * in `invalid`.
-   * @param histogramLimits without them, native histograms are only counted in `unsupported`.
    * @throws {Fault} `invalid_argument`: `body_too_large`, `malformed_snappy`, `too_many_samples`.
    */
-  decode(body: Uint8Array, version: WriteVersion, histogramLimits?: HistogramLimits): SampleRequest {
+  decode(
+    body: Uint8Array,
+    version: WriteVersion,
+    histogramLimits: HistogramLimits = DEFAULT_HISTOGRAM_LIMITS,
+  ): SampleRequest {
     if (this.clock.monotonicMs() - this.#sweptMs >= SWEEP_MS) {
       this.#cache.sweep();
       this.#sweptMs = this.clock.monotonicMs();
     }
     const reader = new ProtoReader(uncompress(body, INFLATED_BYTES_MAX, this.#scratch));
-    const histograms =
-      histogramLimits && new HistogramFields(reader.bytes, new HistogramWriter(histogramLimits));
+    const histograms = new HistogramFields(reader.bytes, new HistogramWriter(histogramLimits));
     const builder = new RequestBuilder(reader, this.#labels, this.#fingerprint, this.#cache, histograms);
     if (version === 1) readV1(builder);
     else readV2(builder);

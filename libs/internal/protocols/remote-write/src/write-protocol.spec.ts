@@ -28,7 +28,7 @@ test.each([
   ['host_reserved', 0],
 ])('%s is 400 with %i stored samples, so that the sender does not retry', (reason, written) => {
   const firstFault = new Fault('permission_denied', 'no', { reason });
-  expect(writeFaultOf(1, { unsupported: {} }, { written, refused: 2, firstFault })).toMatchObject({
+  expect(writeFaultOf(1, {}, { written, refused: 2, firstFault })).toMatchObject({
     code: 'invalid_argument',
     reason,
     detail: `no (samples stored: ${written}, refused: 2)`,
@@ -36,8 +36,8 @@ test.each([
 });
 
 test('unsupported data is an error in version 2.0 only', () => {
-  const [request, result] = [{ unsupported: { exemplar: 3 } }, { written: 1, refused: 0 }];
+  const [request, result] = [{ exemplars: 3 }, { written: 1, refused: 0 }];
   expect(writeFaultOf(1, request, result)).toBeUndefined();
   expect(writeFaultOf(2, request, result)?.reason).toBe('unsupported_data');
-  expect(writeFaultOf(2, { unsupported: {} }, result)).toBeUndefined();
+  expect(writeFaultOf(2, {}, result)).toBeUndefined();
 });

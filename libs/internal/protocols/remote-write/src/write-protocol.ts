@@ -51,12 +51,11 @@ export function writtenHeaders(samples: number, histograms = 0): Record<string, 
  *
  * A refused series is always 400, even if nothing was stored: vmagent retries a 403 forever, and sends no
  * other series meanwhile. Version 2.0 forbids success if any data was dropped. A 1.0 sender would count all
- * samples of a 400 as failed, so it is not told of dropped histograms and exemplars.
- * @param result has `histograms` if the receiver stores them.
+ * samples of a 400 as failed, so it is not told of refused histograms and dropped exemplars.
  */
 export function writeFaultOf(
   version: WriteVersion,
-  { unsupported: dropped }: Pick<SampleRequest, 'unsupported'>,
+  { exemplars = 0 }: Pick<SampleRequest, 'exemplars'>,
   result: Outcome & { readonly histograms?: Outcome | undefined },
 ): Fault | undefined {
   const { written, histograms: outcome } = result;
@@ -68,11 +67,9 @@ export function writeFaultOf(
       counts.push(`histograms ${formatCounts(outcome)}`);
     return new Fault(code, `${firstFault.detail} (${counts.join('; ')})`, { reason: firstFault.reason });
   }
-  const { native_histogram: histograms = 0, exemplar: exemplars = 0 } = dropped;
-  if (version === 1 || histograms + exemplars === 0) return undefined;
-  const counts = `samples stored: ${written}, dropped: ${histograms} histograms and ${exemplars} exemplars`;
-  const kinds = outcome === undefined ? 'native histograms and exemplars' : 'exemplars';
-  const detail = `${kinds} are not supported; stop sending them (${counts})`;
+  if (version === 1 || exemplars === 0) return undefined;
+  const counts = `samples stored: ${written}, dropped: ${exemplars} exemplars`;
+  const detail = `exemplars are not supported; stop sending them (${counts})`;
   return new Fault('invalid_argument', detail, { reason: 'unsupported_data' });
 }
 

@@ -92,7 +92,6 @@ export class QueryBench {
   /** The pages that the stores have returned. */
   pagesRead = 0;
   samplePagesRead = 0;
-  hasSampleRollups = false;
   retentionSeconds = RETENTION_SECONDS;
   /** The retention with which the chunks were written. Default: the current retention. */
   lifetimeSeconds: number | undefined;
@@ -108,7 +107,6 @@ export class QueryBench {
         new PartitionBench({
           target: this.#targetOf(store, kind),
           settings: () => ({ newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100, correctsClock: true }),
-          allowsSampleRollups: () => this.hasSampleRollups,
         }),
     );
     this.local = this.readerWith(undefined);

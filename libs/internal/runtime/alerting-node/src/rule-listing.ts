@@ -7,7 +7,6 @@ import { HostScope, PATTERNS_MAX } from '@ringwatch/access';
 import {
   encodeRules,
   LISTING_BYTES_MAX,
-  NOT_DURABLE,
   type AlertRoutes,
   type RuleEvaluator,
   type SilenceIndex,
@@ -15,7 +14,7 @@ import {
 import { MESSAGE_BYTES_MAX } from '@ringwatch/broker-client';
 import type { ControlGroup } from '@ringwatch/cluster-node';
 import type { GetRulesReply, GetRulesRequest } from '@ringwatch/contracts';
-import { Fault, hasFeature, type Clock } from '@ringwatch/kernel';
+import { Fault, type Clock } from '@ringwatch/kernel';
 import type { LeaderClient } from './leader-client.ts';
 
 /**
@@ -91,7 +90,6 @@ export class RuleListing {
     const warnings = [
       !evaluator.isEvaluating && NOT_EVALUATING,
       isValidating && 'the broker is still validating rules, so some are missing or outdated',
-      !hasFeature(control.state.clusterVersion, 'committedAlerts') && NOT_DURABLE,
       omittedRules > 0 &&
         `${omittedRules} rules are omitted, inactive rules first; "ringwatch rules list" shows all`,
       omitted > 0 && `${omitted} alerts are omitted: the response is limited to ${bytesMax} bytes`,

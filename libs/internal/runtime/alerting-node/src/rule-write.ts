@@ -25,7 +25,7 @@ export function ruleWriteOf(ingest: () => Pick<FairIngest, 'storeSamples'>, cloc
   return async (batch, ruleKey, histograms) => {
     // The name gives each rule its own share of the series limits.
     const reporter = { ...RULES, name: ruleKey };
-    const request = { batch, histograms, metadata: [], invalid: undefined, unsupported: {} };
+    const request = { batch, histograms, metadata: [], invalid: undefined };
     const deadlineMs = clock.monotonicMs() + RETRY_MS_MAX;
     for (;;) {
       try {

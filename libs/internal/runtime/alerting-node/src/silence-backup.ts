@@ -3,7 +3,7 @@ import { checkSilence } from '@ringwatch/alerting';
 import type { ControlGroup } from '@ringwatch/cluster-node';
 import type { Silence } from '@ringwatch/cluster';
 import type { SilencesReply } from '@ringwatch/contracts';
-import { hasFeature, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import type { LeaderClient } from './leader-client.ts';
 
 const LIST_TIMEOUT_MS = 5_000;
@@ -33,13 +33,13 @@ export class SilenceBackup {
 
   /** Keeps the id, the author and the start. An existing silence stays. @returns false if it has ended. */
   async restore(silence: Silence, by: string | undefined): Promise<boolean> {
-    const { silences, clusterVersion } = this.control.state;
+    const { silences } = this.control.state;
     const atMs = this.clock.nowMs();
     const known = silences.find(({ id }) => id === silence.id);
     if (known !== undefined) return known.endsAtMs > atMs;
     if (silence.endsAtMs <= atMs) return false;
     checkSilence(silence, atMs);
-    const stored = hasFeature(clusterVersion, 'silenceShares') ? { ...silence, client: CLIENT } : silence;
+    const stored = { ...silence, client: CLIENT };
     const guardedMs = Math.min(atMs, this.guardedClock.nowMs());
     await this.control.propose({ kind: 'silence', silence: stored, atMs: guardedMs, by });
     return true;

@@ -44,7 +44,7 @@ export { ClockGuard } from './clock/clock-guard.ts';
 export { numberOf } from './node-id.ts';
 
 export { Recovery } from './recovery/recovery.ts';
-export { recoverLocalPartitions } from './recovery/remove-members.ts';
+export { takeOverPartitions } from './recovery/remove-members.ts';
 
 export { toIngestPartitions } from './routing/ingest-partitions.ts';
 export { LeaderPoller } from './routing/leader-poller.ts';

@@ -23,7 +23,7 @@ function open(...selectors: string[]) {
   const store = async (keys: string[], isDerived = false) => {
     const batch = new SampleBatch();
     for (const key of keys) batch.of('a').add(key, clock.nowMs(), 1);
-    const request = { batch, metadata: [], invalid: undefined, unsupported: {} };
+    const request = { batch, metadata: [], invalid: undefined };
     const { written } = await memory.done(ingest.storeSamples(request, undefined, { isDerived }));
     return { written, active: replica.state.series.tableOf(replica.state.hosts.get('a'))?.keys() };
   };

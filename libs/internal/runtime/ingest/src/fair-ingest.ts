@@ -180,7 +180,7 @@ function histogramRateFault({ limits }: Reporter): Fault {
 /** Hides log positions from clients with a host scope, because they reveal other clients' traffic. */
 function hidePositions<T extends IngestResult | BatchAck>(result: T, { scope }: Reporter): T {
   if (scope.isAll) return result;
-  return { ...result, applied: [], ...('logIndex' in result ? { logIndex: 0 } : { index: 0 }) };
+  return { ...result, applied: [] };
 }
 
 /** Counts a batch's reports. A block's header is not validated yet, so its count is capped by its size. */

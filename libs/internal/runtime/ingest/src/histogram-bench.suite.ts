@@ -35,7 +35,6 @@ export interface BenchOptions extends Partial<Pick<CreateIngestOptions, 'dropRul
   readonly seriesPerHostMax?: number;
   readonly seriesPerPartitionMax?: number;
   readonly budgetBytes?: number;
-  readonly acceptsHistograms?: boolean;
 }
 
 export type Sent = readonly [hostId: string, key: string, value: number | Histogram | 'stale histogram'];
@@ -66,7 +65,7 @@ export function requestOf(samples: readonly Sent[], timeMs: number): SampleReque
     else if (value === 'stale histogram') writer.addStale(hostId, key, timeMs);
     else writer.add(hostId, key, timeMs, value);
   }
-  return { batch, metadata: [], invalid: undefined, unsupported: {}, histograms: writer.finish() };
+  return { batch, metadata: [], invalid: undefined, histograms: writer.finish() };
 }
 
 export class HistogramBench {
@@ -84,7 +83,7 @@ export class HistogramBench {
 
   constructor(options: BenchOptions = {}) {
     const { product = PRODUCT, seriesPerHostMax = 1e6, seriesPerPartitionMax = 1e6 } = options;
-    const { budgetBytes = Infinity, acceptsHistograms = true, dropRules, drops } = options;
+    const { budgetBytes = Infinity, dropRules, drops } = options;
     const { clock } = this;
     const log = this.#openLog();
     this.budget = new product.SeriesBudget({
@@ -119,11 +118,7 @@ export class HistogramBench {
         partitionOfBytes: () => 0,
         writes: {
           stateOf: () => replica.state,
-          appliedIndexOf: () => replica.state.appliedIndex,
           submit: (_, selection) => replica.writer.submit(selection),
-          acceptsSamples: true,
-          acceptsLongSeries: true,
-          acceptsHistograms,
           submitSamples: (_, write, checks) => submitSamplesChecked(replica.writer, write, checks),
         },
       },

@@ -13,6 +13,4 @@ export interface IngestResult {
   readonly refusals: readonly ItemRefusal[];
   /** The log positions at which the reports were applied. */
   readonly applied: readonly LogPosition[];
-  /** For the deprecated fields: the sum of all partitions' applied indexes; 0 if `applied` is empty. */
-  readonly logIndex: number;
 }

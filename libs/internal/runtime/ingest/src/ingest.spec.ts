@@ -71,14 +71,6 @@ describe('ingest', () => {
     expect(results).toMatchObject([{ accepted: 1, duplicates: 1 }]);
   });
 
-  test('returns a rising log index in the deprecated fields, and 0 when nothing was applied', async () => {
-    const { index } = await done(ingest.storeBatch(batchOf(1, { hostId: 'a', timestamp: now() })));
-    expect(index).toBe(replica.state.appliedIndex);
-    const { logIndex } = await done(ingest.storeJson({ hostId: 'b', timestamp: now(), metrics: { x: 1 } }));
-    expect(logIndex).toBeGreaterThan(index as number);
-    expect((await done(ingest.storeBatch(batchOf(2, { hostId: '', timestamp: now() })))).index).toBe(0);
-  });
-
   test('ignores the late flag of a report that is resent from a query response', async () => {
     const item = { hostId: 'a', timestamp: now(), metrics: { x: 1 } };
     await done(ingest.storeJson({ ...item, late: true }));

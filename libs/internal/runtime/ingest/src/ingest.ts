@@ -12,7 +12,7 @@
  * Tested by ingest.spec.ts.
  */
 import { Fault, SYSTEM_HOST_PREFIX, type Clock, type Logger } from '@ringwatch/kernel';
-import type { Batch, BatchAck, LogPosition } from '@ringwatch/contracts';
+import type { Batch, BatchAck } from '@ringwatch/contracts';
 import {
   Block,
   checkRecords,
@@ -42,7 +42,7 @@ import {
   type HostPolicy,
   type WriteProtocol,
 } from './request-writer.ts';
-import { partsNeedFinaliseFault, refuseReportsWithParts } from './reserved-label.ts';
+import { refuseReportsWithParts } from './reserved-label.ts';
 import type { SampleCheckOptions } from './sample-checks.ts';
 import { SampleWriter, type SampleResult } from './sample-writer.ts';
 import type { WriteMeter } from './write-meter.ts';
@@ -83,12 +83,10 @@ export class Ingest {
   readonly #json: JsonReportDecoder;
   /** A clock that ignores wall clock jumps unless the senders' timestamps confirm them. */
   readonly #steady: LeaderClock;
-  readonly #highestIndexes: Float64Array;
   readonly #samples: SampleWriter;
 
   constructor(private readonly options: IngestOptions) {
     const { clock, partitions } = options;
-    this.#highestIndexes = new Float64Array(partitions.count);
     const times = Array.from(
       { length: partitions.count },
       (_, i) => partitions.writes.stateOf(i)?.timeMs ?? 0,
@@ -113,10 +111,7 @@ export class Ingest {
    * @throws {Fault} if the block is malformed.
    */
   async storeBatch(batch: Batch, policy?: HostPolicy): Promise<BatchAck> {
-    const { accepted, duplicates, late, refusals, applied, logIndex } = await this.#storeMessages(
-      batch,
-      policy,
-    );
+    const { accepted, duplicates, late, refusals, applied } = await this.#storeMessages(batch, policy);
     const { writes } = this.options.partitions;
     const isForwarded = applied.some(({ partition }) => writes.leads?.(partition) === false);
     return {
@@ -126,8 +121,6 @@ export class Ingest {
       late,
       faults: refusals.map(toItemFault),
       applied: [...applied],
-      // oxlint-disable-next-line typescript/no-deprecated -- released clients read it
-      index: logIndex,
       ...(isForwarded && { forwarded: true }),
     };
   }
@@ -148,21 +141,14 @@ export class Ingest {
 
   /**
    * Stores the valid samples of a request.
-   * @throws {Fault} `unavailable` / `old_cluster_version` before the cluster is finalised, or as
-   *   {@link SampleWriter.write}.
+   * @throws {Fault} as {@link SampleWriter.write}.
    */
   async storeSamples(
     request: SampleRequest,
     policy?: HostPolicy,
     { isDerived = false, isBackfill = false, isExported = false }: SampleOrigin = {},
   ): Promise<SampleResult> {
-    const { partitions, settings, clock, onSamples } = this.options;
-    if (!partitions.writes.acceptsSamples) {
-      const detail = 'samples need cluster version 7; upgrade all brokers and run ringwatch finalise';
-      throw new Fault('unavailable', detail, { reason: 'old_cluster_version', retryAfterMs: 5_000 });
-    }
-    const { acceptsLongSeries = false, acceptsHistograms = false } = partitions.writes;
-    if (request.hasParts === true && isExported && !acceptsHistograms) throw partsNeedFinaliseFault();
+    const { settings, clock, onSamples } = this.options;
     const nowMs = clock.nowMs();
     const retentionNowMs = Math.min(nowMs, this.#steady.nowMs());
     const sampleMs = request.batch.hosts[0]?.timesMs[0];
@@ -174,8 +160,7 @@ export class Ingest {
       retentionNowMs,
       policy,
       isDerived,
-      acceptsLongSeries,
-      refusesParts: acceptsHistograms && !isExported,
+      refusesParts: !isExported,
     };
     const result = await this.#samples.write(request, isBackfill ? withoutAgeLimit(options) : options);
     onSamples?.(result, request);
@@ -242,8 +227,7 @@ export class Ingest {
   async #store(checked: Checked): Promise<IngestResult> {
     const { partitions, settings, onResult, dropRules, acceptsSystemHosts = false } = this.options;
     // A backup may have reports from before the label was reserved.
-    const isLabelReserved = partitions.writes.acceptsHistograms === true && settings.isRestoring !== true;
-    if (isLabelReserved) refuseReportsWithParts(checked);
+    if (settings.isRestoring !== true) refuseReportsWithParts(checked);
     const request = dropRules?.filterReports(checked) ?? checked;
     const { block, outcomes, policy } = request;
     if (block.count > 0)
@@ -259,25 +243,13 @@ export class Ingest {
     const refusals: ItemRefusal[] = [];
     outcomes.forEach((fault, index) => fault !== undefined && refusals.push({ index, fault }));
     const accepted = outcomes.length - refusals.length - duplicates - late;
-    const result = { accepted, duplicates, late, refusals, applied, logIndex: this.#summedIndex(applied) };
+    const result = { accepted, duplicates, late, refusals, applied };
     const error = refusals.find(({ fault }) => fault.code === 'internal')?.fault;
     if (error !== undefined) this.options.logger?.error({ error }, 'reports failed with an internal error');
     onResult(result);
     this.options.meter?.countReports(checked.block, request);
     this.options.drops?.recordReports(result, senderOf(policy));
     return result;
-  }
-
-  /** The sum of the highest known applied index of each partition. It never decreases in this process. */
-  #summedIndex(applied: readonly LogPosition[]): number {
-    if (applied.length === 0) return 0;
-    const { writes } = this.options.partitions;
-    const highest = this.#highestIndexes;
-    for (const { partition, index } of applied) highest[partition] = Math.max(highest[partition] ?? 0, index);
-    let sum = 0;
-    for (let partition = 0; partition < highest.length; partition++)
-      sum += highest[partition] = Math.max(highest[partition] ?? 0, writes.appliedIndexOf(partition));
-    return sum;
   }
 
   #expiredFault(block: Block, at: number, nowMs: number): Fault | undefined {

@@ -96,16 +96,6 @@ export function withLeaderChangeRetry(partitions: IngestPartitions, clock: Clock
     writes: {
       stateOf: (partition) => partitions.writes.stateOf(partition),
       leads: (partition) => partitions.writes.leads?.(partition) ?? true,
-      appliedIndexOf: (partition) => partitions.writes.appliedIndexOf(partition),
-      get acceptsLongSeries() {
-        return partitions.writes.acceptsLongSeries;
-      },
-      get acceptsHistograms() {
-        return partitions.writes.acceptsHistograms;
-      },
-      get acceptsSamples() {
-        return partitions.writes.acceptsSamples;
-      },
       submit: (partition, selection, checks) =>
         retry(partition, () => partitions.writes.submit(partition, selection, checks)),
       submitSamples: (partition, write, checks) =>

@@ -30,13 +30,11 @@ function brokerWith(hosted: Set<number>, budgetBytes = Infinity, quotas = QUOTAS
       partitionOfBytes: (hostId) => Number(!hostId.toString().startsWith('a')),
       writes: {
         stateOf: (partition) => (hosted.has(partition) ? replicaOf(partition).state : undefined),
-        appliedIndexOf: (partition) => (hosted.has(partition) ? replicaOf(partition).state.appliedIndex : 0),
         submit: async (partition, selection, checks) => {
           if (down.has(partition))
             throw new Fault('unavailable', 'down', { reason: 'partition_unavailable' });
           return submitChecked(replicaOf(partition).writer, selection, checks);
         },
-        acceptsSamples: true,
         submitSamples: (partition, write) => submitSamplesChecked(replicaOf(partition).writer, write, 0),
       },
     },
@@ -104,16 +102,6 @@ test('an unreachable partition does not affect the other reports of a request', 
   down.add(0);
   const { accepted, reasons } = await store(['a-1', 'b-1']);
   expect([accepted, ...reasons]).toEqual([1, ['a-1', 'partition_unavailable']]);
-});
-
-test('the summed log index rises with every write, also after the broker drops a replica', async () => {
-  const hosted = new Set([0]);
-  const { store } = brokerWith(hosted);
-  const indexes = [];
-  for (const hostId of ['a-1', 'a-2', 'a-3', 'b-1']) indexes.push((await store([hostId])).logIndex);
-  hosted.clear();
-  for (const hostId of ['b-2', 'a-4']) indexes.push((await store([hostId])).logIndex);
-  expect(indexes).toEqual([...new Set(indexes)].toSorted((a, b) => a - b));
 });
 
 test('an import does not restore a deleted host', async () => {

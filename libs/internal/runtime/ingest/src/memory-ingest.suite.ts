@@ -59,9 +59,7 @@ export class MemoryIngest {
       partitionOfBytes: () => 0,
       writes: {
         stateOf: () => replica.state,
-        appliedIndexOf: () => replica.state.appliedIndex,
         submit: (_, selection) => replica.writer.submit(selection),
-        acceptsSamples: true,
         submitSamples: (_, write, checks) => submitSamplesChecked(replica.writer, write, checks),
       },
     };

@@ -16,7 +16,7 @@ function openBroker() {
   const send = async (sender: string, help: string, names = ['orders_total']): Promise<void> => {
     const scope = sender.startsWith('web') ? new HostScope([sender]) : HostScope.ALL;
     const metadata = names.map((name) => ({ name, type: 'counter', help, unit: '' }));
-    const request = { batch: new SampleBatch(), metadata, invalid: undefined, unsupported: {} };
+    const request = { batch: new SampleBatch(), metadata, invalid: undefined };
     let isSettled = false;
     const stored = ingest.storeSamples(request, { ...unrestrictedReporter(sender), scope });
     const settled = stored.finally(() => (isSettled = true));

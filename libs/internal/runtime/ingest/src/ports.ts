@@ -16,19 +16,11 @@ export interface IngestPartitions {
     stateOf(partition: number): IngestState | undefined;
     /** Whether this broker leads the partition. Default: true. */
     leads?(partition: number): boolean;
-    /** Returns the latest applied index that this broker knows of, or 0. */
-    appliedIndexOf(partition: number): number;
     /**
      * Appends records through the partition's leader. Resolves when they are committed and applied.
      * @param checks the `LeaderCheck` bits that the leader must apply first.
      */
     submit(partition: number, selection: Selection, checks: number): Promise<Outcome>;
-    /** False until the cluster version allows samples in the log. */
-    readonly acceptsSamples: boolean;
-    /** True once the cluster version allows long keys and host ids of imported series. */
-    readonly acceptsLongSeries?: boolean | undefined;
-    /** True once the cluster version allows native histograms, and reserves their label. */
-    readonly acceptsHistograms?: boolean | undefined;
     /** As `submit`, for samples. */
     submitSamples(partition: number, write: SampleWrite, checks: number): Promise<SampleOutcome>;
   };

@@ -50,10 +50,6 @@ export class RecentDrops {
       const metric = request.histograms?.invalidMetric ?? '';
       this.#record('native_histogram', sender, metric, histograms.firstFault.detail);
     }
-    for (const kind of ['native_histogram', 'delta'] as const) {
-      const count = request.unsupported[kind] ?? 0;
-      if (count > 0) this.#record(kind, sender, request.unsupportedMetrics?.[kind] ?? '');
-    }
   }
 
   /** Records that distinct OTLP resources wrote the same series. */

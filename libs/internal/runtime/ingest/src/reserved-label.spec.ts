@@ -39,12 +39,3 @@ test('the parts of an export are stored, within the limits on series', async () 
   const result = await bench.store(requestOf(...keys), ANYONE, { isExported: true });
   expect(result).toMatchObject({ written: 5, refused: 4, firstFault: { reason: 'series_limit' } });
 });
-
-test('before finalise, the label is an ordinary one, and a restore of parts fails', async () => {
-  const { bench, requestOf, report } = open({ acceptsHistograms: false });
-  expect(await bench.store(requestOf(PART))).toMatchObject({ written: 1, refused: 0 });
-  expect(await report('m{"~part"="sum"}')).toMatchObject({ accepted: 1 });
-  await expect(bench.store(requestOf(PART), ANYONE, { isExported: true })).rejects.toThrow(
-    'ringwatch finalise',
-  );
-});

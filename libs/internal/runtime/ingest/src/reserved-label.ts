@@ -1,7 +1,4 @@
-/**
- * Keeps foreign data from passing for the parts of a histogram. The label is reserved from the cluster
- * version that stores histograms. Tested by reserved-label.spec.ts.
- */
+/** Keeps foreign data from passing for the parts of a histogram. Tested by reserved-label.spec.ts. */
 import { Fault } from '@ringwatch/kernel';
 import { preview, type Schema } from '@ringwatch/metrics';
 import { HostSamples, isPartKey, reservedLabelFault } from '@ringwatch/samples';
@@ -29,13 +26,6 @@ export function refuseReportsWithParts({ block, schemas, positions, outcomes }: 
     const key = keys[block.schemaAt(at)] ?? '';
     if (key !== '') outcomes[positions?.[i] ?? i] ??= reservedKeyFault(key);
   }
-}
-
-export function partsNeedFinaliseFault(): Fault {
-  const detail =
-    'cannot restore native histograms: they need cluster version 11; ' +
-    'upgrade all brokers, run ringwatch finalise, and repeat the command';
-  return new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
 }
 
 function findPartKey(schema: Schema): string {

@@ -1,7 +1,7 @@
 /** Validates the hosts, key sizes and timestamps of decoded samples. Tested by sample-writer.spec.ts. */
 import { Fault, isSystemHost } from '@ringwatch/kernel';
 import { checkHostId, DEFAULT_LIMITS, LIMITS_CEILING, preview, type Limits } from '@ringwatch/metrics';
-import { HostSamples, isShortenedHost, keyTooLongFault, SAMPLE_KEY_BYTES_MAX } from '@ringwatch/samples';
+import { HostSamples, keyTooLongFault, SAMPLE_KEY_BYTES_MAX } from '@ringwatch/samples';
 import type { IngestSettings } from './ports.ts';
 import { reservedHostFault, type HostPolicy } from './request-writer.ts';
 import type { SampleRefusals } from './sample-refusals.ts';
@@ -16,14 +16,9 @@ export interface SampleCheckOptions {
   readonly policy: HostPolicy | undefined;
   /** Rules may derive series from system hosts. */
   readonly isDerived: boolean;
-  /** False before cluster version 8. */
-  readonly acceptsLongSeries: boolean;
   /** Whether the label of histogram parts is refused. */
   readonly refusesParts?: boolean;
 }
-
-const VERSION_7_KEY_BYTES_MAX = 4_096;
-const FINALISE = 'requires cluster version 8; upgrade all brokers and run ringwatch finalise';
 
 /** Returns the valid samples of a host, and records the others in `refusals`. */
 export function validSamplesOf(
@@ -38,17 +33,11 @@ export function validSamplesOf(
     return undefined;
   }
   const { limits, nowMs, retentionNowMs, settings } = options;
-  const keyBytesMax = options.acceptsLongSeries ? SAMPLE_KEY_BYTES_MAX : VERSION_7_KEY_BYTES_MAX;
   const newestMs = nowMs + limits.futureMaxMs;
   const acceptedMs = Math.max(0, nowMs - limits.pastMaxMs);
   const isValid = (i: number, oldestMs: number): boolean => {
     const timeMs = timesMs[i] as number;
-    return (
-      timeMs >= oldestMs &&
-      timeMs <= newestMs &&
-      Number.isInteger(timeMs) &&
-      fits(keys[i] as string, keyBytesMax)
-    );
+    return timeMs >= oldestMs && timeMs <= newestMs && Number.isInteger(timeMs) && fits(keys[i] as string);
   };
   const recentMs = Math.max(acceptedMs, retentionNowMs - settings.keptMsMin);
   let position = 0;
@@ -62,9 +51,7 @@ export function validSamplesOf(
     if (isValid(i, oldestMs)) valid.add(key, timeMs, values[i] as number, host.isStaleAt(i));
     else {
       const faultOf = (): Fault =>
-        fits(key, keyBytesMax)
-          ? ofSeries(key, timeFault(timeMs, oldestMs > acceptedMs, options))
-          : keyFault(key);
+        fits(key) ? ofSeries(key, timeFault(timeMs, oldestMs > acceptedMs, options)) : keyTooLongFault(key);
       refusals.add(hostId, 1, faultOf, i);
     }
   }
@@ -77,28 +64,13 @@ function hostFaultOf(hostId: string, options: SampleCheckOptions): Fault | undef
 }
 
 /** A sender does not choose the host id of a series, so `hostIdBytesMax` applies only if it was lowered. */
-function checkDerivedHostId(
-  hostId: string,
-  { limits, acceptsLongSeries }: SampleCheckOptions,
-): Fault | undefined {
-  if (acceptsLongSeries)
-    return checkHostId(
-      hostId,
-      limits.hostIdBytesMax < DEFAULT_LIMITS.hostIdBytesMax ? limits : LIMITS_CEILING,
-    );
-  if (!isShortenedHost(hostId)) return checkHostId(hostId, limits);
-  const detail = `a host label of more than ${LIMITS_CEILING.hostIdBytesMax} bytes ${FINALISE}`;
-  return new Fault('invalid_argument', detail, { reason: 'host_id_invalid' });
+function checkDerivedHostId(hostId: string, { limits }: SampleCheckOptions): Fault | undefined {
+  const isLowered = limits.hostIdBytesMax < DEFAULT_LIMITS.hostIdBytesMax;
+  return checkHostId(hostId, isLowered ? limits : LIMITS_CEILING);
 }
 
-function fits(key: string, bytesMax: number): boolean {
-  return key.length * 3 <= bytesMax || Buffer.byteLength(key) <= bytesMax;
-}
-
-function keyFault(key: string): Fault {
-  if (!fits(key, SAMPLE_KEY_BYTES_MAX)) return keyTooLongFault(key);
-  const detail = `a key of more than ${VERSION_7_KEY_BYTES_MAX} bytes ${FINALISE}`;
-  return ofSeries(key, new Fault('invalid_argument', detail, { reason: 'series_key_too_long' }));
+function fits(key: string): boolean {
+  return key.length * 3 <= SAMPLE_KEY_BYTES_MAX || Buffer.byteLength(key) <= SAMPLE_KEY_BYTES_MAX;
 }
 
 function timeFault(timeMs: number, isRetention: boolean, { limits, nowMs }: SampleCheckOptions): Fault {

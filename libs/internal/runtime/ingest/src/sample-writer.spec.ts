@@ -20,15 +20,13 @@ function requestOf(
 ): SampleRequest {
   const batch = new SampleBatch();
   for (const [hostId, key, ageMs = 0] of samples) batch.of(hostId).add(key, clock.nowMs() - ageMs, 1);
-  return { batch, metadata: [], invalid: undefined, unsupported: {}, ...rest };
+  return { batch, metadata: [], invalid: undefined, ...rest };
 }
 
 /** Two partitions: names that start with `a`, and all others. */
 class Partitions {
   readonly clock = new FakeClock();
   readonly submitted: (SampleWrite & { readonly partition: number })[] = [];
-  acceptsSamples = true;
-  acceptsLongSeries = false;
   /** The second partition refuses each host with this fault. */
   refusal: Fault | undefined;
   failure: Fault | undefined;
@@ -77,8 +75,8 @@ test.each([
   [['b', 'x', -HOUR_MS], 'timestamp_in_future', '300 s in the future'],
   [['b', 'x', 0.5], 'timestamp_invalid', 'whole number'],
   [['b', 'x', Number.NaN], 'timestamp_invalid', 'whole number'],
-  [['b', 'é'.repeat(2_049)], 'series_key_too_long', '4096 bytes'],
-  [['b'.repeat(256), 'x'], 'host_id_invalid', 'series "x": the host id is longer'],
+  [['b', 'é'.repeat(16_385)], 'series_key_too_long', '32768 bytes'],
+  [['b'.repeat(2_000), 'x'], 'host_id_invalid', 'series "x": the host id is longer'],
   [['ringwatch-system/broker/a', 'x'], 'host_reserved', 'is reserved'],
 ] as const)('invalid sample %# is refused, and the others are stored', async (bad, reason, text) => {
   const keptMsOf = (hostId: string): number => (hostId === 'brief' ? HOUR_MS : Infinity);
@@ -93,14 +91,12 @@ test.each<[string, string]>([
   ['a', 'k'.repeat(32_768)],
   ['h'.repeat(1_024), 'x'],
   [hostOfSeries(() => 'h'.repeat(2_000)), 'x'],
-])('long series %# is accepted from cluster version 8', async (hostId, key) => {
+])('long series %# is accepted', async (hostId, key) => {
   const partitions = new Partitions();
   const samples: Sample[] = [
     [hostId, key],
     ['a', 'k'.repeat(32_769)],
   ];
-  expect(await partitions.store(samples)).toMatchObject({ written: 0, refused: 2 });
-  partitions.acceptsLongSeries = true;
   expect(await partitions.store(samples)).toMatchObject({ written: 1, refused: 1 });
 });
 
@@ -134,15 +130,6 @@ test('a token stores samples only for its hosts, and only rules write to system 
   await partitions.store([['ringwatch-system/broker/a', 'ALERTS']], ANYONE, {}, true);
   expect(partitions.keys).toEqual(['ALERTS', 'own']);
   expect(partitions.submitted.map(({ isDerived }) => isDerived)).toEqual([false, true]);
-});
-
-test('every request is unavailable before the cluster is finalised', async () => {
-  const partitions = new Partitions();
-  partitions.acceptsSamples = false;
-  const fault = { code: 'unavailable', reason: 'old_cluster_version' };
-  await expect(partitions.store([['a', 'x']])).rejects.toMatchObject(fault);
-  await expect(partitions.store([])).rejects.toMatchObject(fault);
-  expect(partitions.submitted).toEqual([]);
 });
 
 test.each(['unavailable', 'deadline_exceeded', 'resource_exhausted', 'data_loss'] as const)(

@@ -201,7 +201,7 @@ export class SampleWriter {
 }
 
 function toCellRequest({ batch, invalid }: RequestHistograms): SampleRequest {
-  return { batch, metadata: [], invalid, unsupported: {} };
+  return { batch, metadata: [], invalid };
 }
 
 /** Returns the name of a client with a host scope, or undefined for any other client. */

@@ -26,7 +26,7 @@ async function fleet(hasReplica: boolean, settings = SETTINGS) {
   const store = (keys: readonly string[], reporter = ANYONE, isDerived = false) => {
     const batch = new SampleBatch();
     for (const key of keys) batch.of(hostOfKey(key)).add(key, clock.nowMs(), 1);
-    const request = { batch, metadata: [], invalid: undefined, unsupported: {} };
+    const request = { batch, metadata: [], invalid: undefined };
     return memory.done(ingest.storeSamples(request, reporter, { isDerived }));
   };
   const reports = ['db-1', 'pg:5432'].map((hostId) => ({ hostId, timestamp: memory.now }));

@@ -14,7 +14,7 @@ const batchFor = (hostIds: readonly string[]) =>
 
 async function rejectedOf(hostIds: string[], caller?: ReportingProcess, settings = SETTINGS) {
   const { partitions, clock } = memory;
-  const ingest = new SystemIngest({ partitions, clock, settings, isSupported: () => true });
+  const ingest = new SystemIngest({ partitions, clock, settings });
   const { faults } = await memory.done(ingest.storeBatch(batchFor(hostIds), caller));
   return faults.map(({ index, reason }) => [hostIds[index], reason]);
 }
@@ -42,10 +42,4 @@ test('configured limits do not apply to self-reports', async () => {
   const limits = { ...DEFAULT_LIMITS, metricsPerReportMax: 1, hostIdBytesMax: 8, reportsPerRequestMax: 1 };
   expect(await rejectedOf([OWN, OTHER], undefined, { ...SETTINGS, current: { limits } })).toEqual([]);
   expect(memory.replica.state.hosts.size).toBe(2);
-});
-
-test('self-reports are rejected until the cluster is finalised', async () => {
-  const { partitions, clock } = memory;
-  const ingest = new SystemIngest({ partitions, clock, settings: SETTINGS, isSupported: () => false });
-  await expect(ingest.storeBatch(batchFor([OWN]))).rejects.toMatchObject({ reason: 'old_cluster_version' });
 });

@@ -10,13 +10,7 @@ import { DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { countReports } from './fair-ingest.ts';
 import { Ingest, type IngestOptions } from './ingest.ts';
 
-export interface SystemIngestOptions extends Pick<
-  IngestOptions,
-  'partitions' | 'settings' | 'clock' | 'meter'
-> {
-  /** False while the cluster may have a broker that would list system hosts as ordinary hosts. */
-  readonly isSupported: () => boolean;
-}
+export type SystemIngestOptions = Pick<IngestOptions, 'partitions' | 'settings' | 'clock' | 'meter'>;
 
 /** The process that a certificate identifies. */
 export interface ReportingProcess {
@@ -46,13 +40,8 @@ export class SystemIngest {
   /**
    * Stores a batch and returns an outcome per report.
    * @param caller the only process that the batch may describe. Undefined allows every system host.
-   * @throws {Fault} `failed_precondition` / `old_cluster_version` before the cluster is finalised.
    */
   async storeBatch(batch: Batch, caller?: ReportingProcess): Promise<BatchAck> {
-    if (!this.options.isSupported()) {
-      const detail = 'self-reports need cluster version 7; upgrade all brokers and run ringwatch finalise';
-      throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
-    }
     this.#ingest.checkCount(countReports(batch));
     const own = caller && `${SYSTEM_HOST_PREFIX}${caller.role}/${caller.name}`;
     const hostFault = (hostId: string): Fault | undefined => {

@@ -32,7 +32,7 @@ test('the protocols of one address are separate senders', async () => {
   await memory.done(ingest.storeBatch(reports, local));
   const batch = new SampleBatch();
   batch.of('c').add('load{instance="c"}', timestamp * 1_000, 1);
-  const request = { batch, metadata: [], invalid: undefined, unsupported: {} };
+  const request = { batch, metadata: [], invalid: undefined };
   await memory.done(ingest.storeSamples(request, local, { protocol: 'otlp' }));
   const sender = { name: '127.0.0.1', requestsPerSecond: 0.1 };
   expect(meter.read()).toMatchObject({

@@ -10,9 +10,9 @@
  */
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
 import { createHash } from 'node:crypto';
-import { hasFeature } from '@ringwatch/kernel';
 import type { MemberProfile } from './control-entry.ts';
 import type { InitialCluster } from './control-state.ts';
+import { REPLICAS } from './duties.ts';
 
 /** A broker's response to a discovery request. */
 export interface Greeting {
@@ -31,9 +31,9 @@ export interface Greeting {
   readonly yourGeneration?: number | undefined;
   /** The responder's time, Unix milliseconds. */
   readonly timeMs?: number;
-  /** The time by which the sender deletes data. Absent while it starts, and up to release 0.3.0. */
+  /** The time by which the sender deletes data. Absent while it starts. */
   readonly guardedMs?: number | undefined;
-  /** Whether the sender reads its embedded store. Absent while it starts, and up to release 0.3.0. */
+  /** Whether the sender reads its embedded store. Absent while it starts. */
   readonly readsEmbedded?: boolean | undefined;
 }
 
@@ -41,10 +41,6 @@ export interface BootstrapOptions {
   /** The number of brokers needed to bootstrap. */
   readonly expect: number;
   readonly partitions: number;
-  /** Replicas of each partition; default 3. */
-  readonly replicas?: number;
-  /** Overrides `replicas` if all initial members support cluster version 7, which older ones cannot know. */
-  readonly partialReplicas?: number;
 }
 
 /** The bootstrap protocol, as run by one empty broker. */
@@ -119,11 +115,9 @@ function initialConfiguration(
   ids: readonly string[],
   options: BootstrapOptions,
 ): InitialCluster {
-  const { partitions, partialReplicas } = options;
+  const { partitions } = options;
   const members = ids.map((id) => greetings.find(({ member }) => member.id === id)?.member as MemberProfile);
-  const isPartial = members.every(({ version }) => hasFeature(version, 'partialPlacement'));
-  const replicas = (isPartial ? partialReplicas : undefined) ?? options.replicas ?? 3;
-  const { map } = nextMap(emptyMap(partitions), members, { replicas });
+  const { map } = nextMap(emptyMap(partitions), members, { replicas: REPLICAS });
   const clusterId = createHash('sha256').update(ids.join('\n')).digest('hex').slice(0, 32);
   return { clusterId, partitions, members, replicas: map.replicas };
 }

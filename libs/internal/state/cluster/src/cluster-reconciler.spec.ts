@@ -22,6 +22,7 @@ test('a member that returns while another is being declared down stays active', 
     status: () => Promise.reject(new Error('nothing moves')),
     changeMembers: () => Promise.resolve(),
     transferLeadership: () => Promise.resolve(),
+    readIndex: () => Promise.resolve(),
   };
   const propose = async (entry: ControlEntry): Promise<void> => {
     proposed.push(entry);
@@ -31,7 +32,7 @@ test('a member that returns while another is being declared down stays active', 
     offlineMs: OFFLINE_MS,
     member: profileOf('b1'),
     control: { state, group, timeMs: () => clock.nowMs(), propose },
-    partitions: [],
+    partitions: new Map(),
     sights: () => {
       const silentMs = new Map(ids.map((id) => [id, away.has(id) ? 2 * OFFLINE_MS : 0]));
       const there = ids.filter((id) => !away.has(id));
@@ -46,11 +47,8 @@ test('a member that returns while another is being declared down stays active', 
   expect(proposed).toEqual([{ kind: 'state', id: 'b4', state: 'down' }]);
 });
 
-test.each([
-  [7, undefined, 0],
-  [8, 'broker-2', 1],
-])('at cluster version %i, a member announces the name %s', async (clusterVersion, name, entries) => {
-  const state = new ControlState({ ...foundedState(['b1', 'b2'], 1).snapshot(), clusterVersion });
+test('a member announces its name once', async () => {
+  const state = foundedState(['b1', 'b2'], 1);
   const group = {
     isLeader: false,
     lead: 1,
@@ -59,6 +57,7 @@ test.each([
     status: () => Promise.reject(new Error('nothing moves')),
     changeMembers: () => Promise.resolve(),
     transferLeadership: () => Promise.resolve(),
+    readIndex: () => Promise.resolve(),
   };
   const propose = async (entry: ControlEntry): Promise<void> => {
     state.apply(state.appliedIndex + 1, encodeControl(entry, 0));
@@ -66,12 +65,12 @@ test.each([
   const reconciler = new ClusterReconciler({
     member: { ...profileOf('b2'), name: 'broker-2' },
     control: { state, group, timeMs: () => 0, propose },
-    partitions: [],
+    partitions: new Map(),
     sights: () => new Map(),
     clock: new FakeClock(),
   });
   await reconciler.turn();
   await reconciler.turn();
-  expect(state.appliedIndex).toBe(entries);
-  expect(new ControlState(state.snapshot()).members.get('b2')?.name).toBe(name);
+  expect(state.appliedIndex).toBe(1);
+  expect(new ControlState(state.snapshot()).members.get('b2')?.name).toBe('broker-2');
 });

@@ -3,8 +3,7 @@
  * partition's leader moves its Raft group towards the partition map.
  *
  * 1. Each step depends only on the current state, so any broker can resume another's work.
- * 2. From cluster version 7, groups follow the recorded copies: see partition-mover.ts. Below it, every
- *    member replicates every partition, and the members that the map names are its voters.
+ * 2. Groups follow the recorded copies: see partition-mover.ts. Nothing moves before the cluster has migrated.
  * 3. While every member holds every partition, partitions move one at a time, and a member that lags in any
  *    partition gets neither a vote nor leadership, because it would add latency.
  * 4. A promotion is recorded in the control group before it happens. Only members without a vote may be
@@ -14,25 +13,22 @@
  *
  * Tested by the simulation in libs/internal/testing/src/cluster-simulation.
  */
-import { hasFeature, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
-import { versionFor, type MemberProfile } from './control-entry.ts';
+import { keepsHold, migrateCluster, needsMigration } from './cluster-version.ts';
+import type { MemberProfile } from './control-entry.ts';
 import type { ControlPort } from './control-port.ts';
-import type { ControlState } from './control-state.ts';
 import { controlVotersOf, dutiesOf, HOLD_DOWN_MS, type DutyOptions } from './duties.ts';
 import { FailureDetector, type DetectorOptions, type LivenessReport } from './failure-detector.ts';
 import { isSame, membersBehind, moveGroup, type MovedGroup, type MoveOptions } from './group-moves.ts';
-import { idsOf, PartitionMover, votersOf } from './partition-mover.ts';
+import { PartitionMover } from './partition-mover.ts';
 
 export interface ReconcilerOptions extends DetectorOptions, DutyOptions, MoveOptions {
   /** This broker's current profile. */
   readonly member: MemberProfile;
   readonly control: ControlPort;
-  /**
-   * The open Raft groups by partition, read on each pass. An array declares that every member keeps every
-   * group open, at any cluster version.
-   */
-  readonly partitions: readonly MovedGroup[] | ReadonlyMap<number, MovedGroup>;
+  /** The open Raft groups by partition, read on each pass. */
+  readonly partitions: ReadonlyMap<number, MovedGroup>;
   /** Returns the latest liveness report of each member, including this one, by member id. */
   readonly sights: () => ReadonlyMap<string, LivenessReport>;
   readonly clock: Clock;
@@ -51,6 +47,7 @@ export class ClusterReconciler {
   /** Runs one reconciliation pass. Rejects if a step must wait; the next pass retries it. */
   async turn(): Promise<void> {
     await this.#announceProfile();
+    if (needsMigration(this.options.control.state)) return migrateCluster(this.options.control);
     try {
       await this.#reconcileMembers();
     } finally {
@@ -61,15 +58,16 @@ export class ClusterReconciler {
   /** Proposes a `join` entry if this member is marked down or its profile has changed. */
   async #announceProfile(): Promise<void> {
     const { control } = this.options;
-    const hasNames = hasFeature(control.state.clusterVersion, 'memberNames');
-    const member = hasNames ? this.options.member : { ...this.options.member, name: undefined };
+    const holdsVersion = keepsHold(control.state, this.options.member) || undefined;
+    const member = { ...this.options.member, holdsVersion };
     const known = control.state.members.get(member.id);
     if (known === undefined || control.group.lead === 0) return;
     const isSame = JSON.stringify(known.addresses) === JSON.stringify(member.addresses);
     const isKnown =
       known.zone === member.zone && known.version === member.version && known.name === member.name;
     const isMigrationKnown = (known.isMigrating ?? false) === (member.isMigrating ?? false);
-    if (known.state !== 'down' && isSame && isKnown && isMigrationKnown) return;
+    const isHoldKnown = known.holdsVersion === holdsVersion;
+    if (known.state !== 'down' && isSame && isKnown && isMigrationKnown && isHoldKnown) return;
     await control.propose({ kind: 'join', member });
   }
 
@@ -110,8 +108,7 @@ export class ClusterReconciler {
     const open = new Set(partitions.keys());
     for (const partition of this.#leadsSinceMs.keys())
       if (!open.has(partition)) this.#leadsSinceMs.delete(partition);
-    if (Array.isArray(partitions)) await this.#reportFullCopies();
-    else if (control.state.copies?.isFullyReplicated === false || control.state.hasRestoredBlocks)
+    if (control.state.copies?.isFullyReplicated === false || control.state.hasRestoredBlocks)
       return this.#moveConcurrently(groups);
     // An unresponsive group must not block the others.
     const behind = groups.map(([, group]) => membersBehind(group, this.options).catch(() => []));
@@ -135,48 +132,15 @@ export class ClusterReconciler {
 
   /** Performs a group's steps until it has converged or must wait. */
   async #move(partition: number, group: MovedGroup, busy: ReadonlySet<NodeId>): ReturnType<typeof moveGroup> {
-    const { control, partitions } = this.options;
-    const followsCopies = control.state.copies !== undefined && !Array.isArray(partitions);
-    const mover = followsCopies ? new PartitionMover(control, partition, group) : undefined;
+    const mover = new PartitionMover(this.options.control, partition, group);
     for (;;) {
       const keepsLeader = !this.#hasLedForHoldDown(partition, group) && !this.#isInMaintenance;
       const unfit = new Set([...busy, ...(this.options.busy ?? [])]);
       const options = { ...this.options, busy: unfit, keepsLeader };
-      const step = await (mover?.step(options) ?? this.#step(partition, group, options));
-      if (step === undefined && group.isLeader)
-        await (mover?.report() ?? this.#reportPlacement(partition, group));
+      const step = await mover.step(options);
+      if (step === undefined && group.isLeader) await mover.report();
       if (step === undefined || step === 'wait' || step === 'lead') return step;
     }
-  }
-
-  /** A member that keeps every group open has a complete copy of each partition in which it votes. */
-  async #reportFullCopies(): Promise<void> {
-    const { member, control } = this.options;
-    const { copies, placements, appliedIndex: afterIndex } = control.state;
-    if (copies === undefined || control.group.lead === 0) return;
-    const { id } = member;
-    const partitions = [...this.options.partitions.keys()].filter((partition) => {
-      const isDue = copies.of(partition).get(id) !== 'complete' && !copies.isAwaitingSource(partition);
-      return (
-        isDue && placements[partition]?.replicas.includes(id) === true && copies.isAssigned(partition, id)
-      );
-    });
-    if (partitions.length > 0)
-      await control.propose({ kind: 'copy', id, partitions, state: 'complete', afterIndex });
-  }
-
-  /** Performs the next step of a group that all members replicate. */
-  async #step(partition: number, group: MovedGroup, options: MoveOptions): ReturnType<typeof moveGroup> {
-    const { state } = this.options.control;
-    const wanted = votersOf(state, partition);
-    const { voters, learners } = group.members ?? { voters: wanted, learners: [] };
-    if (!state.arePaused) {
-      const rising = wanted.filter((id) => !voters.includes(id));
-      if (group.isLeader && rising.length > 0) await this.#reportPlacement(partition, group, rising);
-      return moveGroup(group, wanted, remainingNodes(state), options);
-    }
-    const staying = [...wanted.filter((id) => voters.includes(id)), ...voters];
-    return moveGroup(group, [...new Set(staying)], [...voters, ...learners], options);
   }
 
   get #isInMaintenance(): boolean {
@@ -191,27 +155,4 @@ export class ClusterReconciler {
     else if (!this.#leadsSinceMs.has(partition)) this.#leadsSinceMs.set(partition, nowMs);
     return nowMs - (this.#leadsSinceMs.get(partition) ?? nowMs) >= holdDownMs;
   }
-
-  /** Reports a partition's voters, and the members about to be promoted, to the control group. */
-  async #reportPlacement(
-    partition: number,
-    { members, term }: MovedGroup,
-    next: readonly NodeId[] = [],
-  ): Promise<void> {
-    const { state, propose } = this.options.control;
-    const known = state.placements[partition];
-    const replicas = idsOf(state, members?.voters ?? []);
-    const rising = idsOf(state, next);
-    // A delayed entry of an earlier leader could overwrite the record, so a promotion needs one of this term.
-    const isKnown = isSame(replicas, known?.replicas) && isSame(rising, known?.rising);
-    if (isKnown && (rising.length === 0 || known?.term === term)) return;
-    const placement = { kind: 'moved', partition, term, replicas } as const;
-    const entry = rising.length === 0 ? placement : { ...placement, rising };
-    if (versionFor(entry) <= state.clusterVersion) await propose(entry);
-  }
-}
-
-/** Returns the nodes of all members that are not leaving. */
-function remainingNodes({ members }: ControlState): readonly number[] {
-  return Array.from(members.values()).flatMap(({ state, nodeId }) => (state === 'leaving' ? [] : [nodeId]));
 }

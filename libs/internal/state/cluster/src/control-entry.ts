@@ -2,7 +2,7 @@
  * The entries of the control group's log. They are few, so the encoding is JSON: `{"v": 1, "timeMs": the
  * leader's time, "kind": …, …}`. See docs/internals/formats/control-entry.md.
  */
-import { Fault, FEATURE_VERSIONS, type ClusterFeature } from '@ringwatch/kernel';
+import { Fault } from '@ringwatch/kernel';
 import type { AlertsChange } from './alert-table.ts';
 import type { BackupScheduleChange } from './backup-schedules.ts';
 import type { DeliveriesChange } from './delivery-table.ts';
@@ -25,17 +25,16 @@ export interface MemberAddresses {
 export interface MemberProfile {
   /** The id of its data folder. A broker whose disk was wiped is a new member. */
   readonly id: string;
-  /** The process name. A member announces it after joining, from {@link 'memberNames'}. */
+  /** The process name. A member announces it after joining. */
   readonly name?: string | undefined;
   readonly addresses: MemberAddresses;
   readonly zone: string;
   readonly weight: number;
-  /** The newest {@link CLUSTER_VERSION} whose entries the broker can read. */
+  /** The newest cluster version whose formats the broker can read. */
   readonly version: number;
-  /**
-   * The broker is importing a data folder of release 529322a, so the cluster's history is incomplete. Older
-   * brokers keep the field and ignore it.
-   */
+  /** The broker keeps the cluster at its present version, so that an upgrade can be rolled back. */
+  readonly holdsVersion?: true | undefined;
+  /** The broker is importing a single-broker data folder, so the cluster's history is incomplete. */
   readonly isMigrating?: boolean | undefined;
 }
 
@@ -130,55 +129,34 @@ type ControlChange =
   /** Raises the cluster version, which enables that version's entries. All members must support it. */
   | { readonly kind: 'version'; readonly version: number };
 
-/** The newest version that this release supports. Its entries are written once every member supports it. */
-export const CLUSTER_VERSION = 11;
-
 const FORMAT = 1;
-/** The feature that introduced each kind of entry. */
-const KINDS: Readonly<Record<AnyControlEntry['kind'], ClusterFeature>> = {
-  join: 'membership',
-  state: 'membership',
-  weight: 'membership',
-  forget: 'membership',
-  map: 'membership',
-  moved: 'membership',
-  version: 'membership',
-  maintenance: 'maintenance',
-  moves: 'pausedMoves',
-  copying: 'copyRateLimit',
-  alerts: 'committedAlerts',
-  settings: 'committedSettings',
-  copy: 'partialPlacement',
-  release: 'partialPlacement',
-  recover: 'coordinatedRecovery',
-  silence: 'silences',
-  unsilence: 'silences',
-  elect: 'haPairs',
-  standby: 'haLeases',
-  failover: 'haLeases',
-  accept: 'acceptedLosses',
-  deliveries: 'deliveries',
-  backup: 'backupSchedules',
-  restore: 'historyBlocks',
-  store: 'storeSwitch',
+const KINDS: Readonly<Record<AnyControlEntry['kind'], true>> = {
+  join: true,
+  state: true,
+  weight: true,
+  forget: true,
+  map: true,
+  moved: true,
+  version: true,
+  maintenance: true,
+  moves: true,
+  copying: true,
+  alerts: true,
+  settings: true,
+  copy: true,
+  release: true,
+  recover: true,
+  silence: true,
+  unsilence: true,
+  elect: true,
+  standby: true,
+  failover: true,
+  accept: true,
+  deliveries: true,
+  backup: true,
+  restore: true,
+  store: true,
 };
-
-/** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */
-export function versionFor(entry: AnyControlEntry): number {
-  return Object.hasOwn(KINDS, entry.kind) ? FEATURE_VERSIONS[requiredFeature(entry)] : Infinity;
-}
-
-function requiredFeature(entry: AnyControlEntry): ClusterFeature {
-  if (entry.kind === 'alerts' && entry.set.some(({ queried }) => queried !== undefined))
-    return 'templateQueries';
-  if (entry.kind === 'silence' && entry.silence.client !== undefined) return 'silenceShares';
-  if (entry.kind === 'elect' && entry.restarts) return 'clockCorrection';
-  if (entry.kind === 'elect' && entry.lease !== undefined) return 'haLeases';
-  if (entry.kind === 'join' && entry.member.name !== undefined) return 'memberNames';
-  if (entry.kind === 'moved' && entry.learners !== undefined) return 'partialPlacement';
-  if (entry.kind === 'moved' && entry.rising !== undefined) return 'risingVoters';
-  return KINDS[entry.kind];
-}
 
 export function encodeControl(entry: AnyControlEntry, timeMs: number): Buffer {
   return Buffer.from(JSON.stringify({ v: FORMAT, timeMs, ...entry }));

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { CLUSTER_VERSION, encodeControl, type ControlEntry } from './control-entry.ts';
+import { CLUSTER_VERSION } from './cluster-version.ts';
+import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState } from './control-state.ts';
 import { foundedState, profileOf } from './fake.ts';
 

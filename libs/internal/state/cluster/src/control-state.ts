@@ -13,11 +13,12 @@
  *
  * Tested by control-state.spec.ts and by the simulation in libs/internal/testing/src/cluster-simulation.
  */
-import { Fault, hasFeature } from '@ringwatch/kernel';
+import { Fault } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap } from '@ringwatch/hash-ring';
 import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
 import { changeSchedules, toSavedSchedule, type BackupSchedule } from './backup-schedules.ts';
 import type { ClusterMember, PartitionPlacement } from './cluster-topology.ts';
+import { SINCE_VERSION } from './cluster-version.ts';
 import { DeliveryTable, type DeliveriesSnapshot } from './delivery-table.ts';
 import { HaTable, type HaElection } from './ha-table.ts';
 import { mergeLosses, type Loss } from './loss-table.ts';
@@ -47,25 +48,25 @@ export interface ControlSnapshot {
   readonly arePaused?: boolean;
   readonly copyBytesPerSecond?: number;
   readonly changes?: readonly NamedChange[];
-  /** Absent while there are no alerts, and therefore before cluster version 7. */
+  /** Absent while there are no alerts. */
   readonly alerts?: readonly RuleAlertsSnapshot[];
-  /** Absent while there are no silences, and therefore before cluster version 8. */
+  /** Absent while there are no silences. */
   readonly silences?: readonly Silence[];
-  /** Absent while there are no HA pairs, and therefore before cluster version 8. */
+  /** Absent while there are no HA pairs. */
   readonly elections?: readonly HaElection[];
-  /** Absent until a loss is accepted, and therefore before cluster version 9. */
+  /** Absent until a loss is accepted. */
   readonly acceptedLosses?: readonly Loss[];
   /** Absent before cluster version 9. */
   readonly deliveries?: DeliveriesSnapshot;
-  /** Absent while no backup is scheduled, and therefore before cluster version 9. */
+  /** Absent while no backup is scheduled. */
   readonly backups?: readonly BackupSchedule[];
-  /** Absent until blocks are restored, and therefore before cluster version 9. */
+  /** Absent until blocks are restored. */
   readonly hasRestoredBlocks?: boolean;
   /** Absent until settings are committed. */
   readonly settings?: SettingsSnapshot;
   /** Absent before cluster version 7. */
   readonly copies?: CopiesSnapshot;
-  /** Absent until the switch from the embedded store to Redis, and therefore before cluster version 10. */
+  /** Absent until the switch from the embedded store to Redis. */
   readonly storePhase?: StorePhase;
 }
 
@@ -328,7 +329,7 @@ export class ControlState {
       case 'copy':
       case 'release':
         if (this.#copies === undefined)
-          return refusal('old_cluster_version', 'copies need cluster version 7; run ringwatch finalise');
+          return refusal('old_cluster_version', 'cannot record a copy: the cluster has not migrated yet');
         return entry.kind === 'copy' ? this.#copies.report(entry) : this.#copies.release(entry);
       case 'recover':
         return recoveryRefusal(this, entry) ?? this.#recover(entry, timeMs);
@@ -385,7 +386,7 @@ export class ControlState {
     const old = Array.from(this.#members.values()).find((member) => member.version < version);
     if (old !== undefined)
       return refusal('old_release', `${old.id} has version ${old.version}: upgrade all brokers first`);
-    if (!hasFeature(this.#clusterVersion, 'deliveries') && hasFeature(version, 'deliveries'))
+    if (this.#clusterVersion < SINCE_VERSION.deliveries && version >= SINCE_VERSION.deliveries)
       this.#deliveries.begin(timeMs);
     this.#clusterVersion = Math.max(this.#clusterVersion, version);
     this.#trackCopies();
@@ -394,7 +395,7 @@ export class ControlState {
 
   /** Starts the copy table at version 7. Any member of an older cluster may have the only full history. */
   #trackCopies(snapshot?: CopiesSnapshot): void {
-    if (!hasFeature(this.#clusterVersion, 'partialPlacement') || this.#copies !== undefined) return;
+    if (this.#clusterVersion < SINCE_VERSION.copies || this.#copies !== undefined) return;
     const everyone = (): readonly string[][] => this.#placements.map(() => [...this.#members.keys()]);
     this.#copies = new CopyTable(this, snapshot ?? copiesOn(everyone(), 'unverified'));
   }

@@ -1,6 +1,6 @@
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
 import { expect, test } from 'vitest';
-import { encodeControl, versionFor, type ControlEntry, type CopyState } from './control-entry.ts';
+import { encodeControl, type ControlEntry, type CopyState } from './control-entry.ts';
 import { ControlState, type ControlSnapshot } from './control-state.ts';
 import { dutiesOf } from './duties.ts';
 import { foundedState, profileOf } from './fake.ts';
@@ -92,7 +92,7 @@ test('with three brokers every member is assigned every partition, even at weigh
   expect([0, 1].map((partition) => state.copies?.isAssigned(partition, 'c'))).toEqual([true, true]);
 });
 
-test('a snapshot keeps the copies and the fence, and their entries need version 7', () => {
+test('a snapshot keeps the copies and the fence', () => {
   const { state, assign, report } = clusterAt();
   assign('b', 'c', 'd');
   report('d', 'copying');
@@ -101,7 +101,6 @@ test('a snapshot keeps the copies and the fence, and their entries need version 
   const late: ControlEntry = { kind: 'copy', id: 'd', partitions: [0], state: 'complete', afterIndex: 0 };
   expect(restored.apply(9, encodeControl(late, 0))?.reason).toBe('stale_report');
   const moved: ControlEntry = { kind: 'moved', partition: 0, term: 1, replicas: [], learners: [] };
-  expect([late, moved].map(versionFor)).toEqual([7, 7]);
 });
 
 test('50 brokers hold 256 partitions in distinct zones, and the 51st is refused', () => {

@@ -101,7 +101,7 @@ export class DeliveryTable {
     return this.#open.get(key) ?? this.#resolved.get(key);
   }
 
-  /** Call it when a cluster of an earlier release starts to record its deliveries. */
+  /** Call it when a migrated cluster starts to record its deliveries. */
   begin(timeMs: number): void {
     this.#sinceMs = timeMs;
   }

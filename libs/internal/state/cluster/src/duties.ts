@@ -6,6 +6,7 @@
  *    for `holdDownMs`, if there are enough other members. A flapping member therefore moves nothing.
  * 2. A member that is leaving, or has been down for `forgetMs`, is removed once it holds no partition.
  * 3. A copy is released once it is no longer needed, unless moves are paused.
+ * 4. The cluster version rises once every member supports the next: see cluster-version.ts.
  *
  * Tested by duties.spec.ts.
  */
@@ -19,6 +20,7 @@ import {
 } from '@ringwatch/hash-ring';
 import { Fault, isFromFuture } from '@ringwatch/kernel';
 import type { ClusterMember } from './cluster-topology.ts';
+import { CLUSTER_VERSION, isRaiseDue } from './cluster-version.ts';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState } from './control-state.ts';
 import { memberNameOf } from './member-names.ts';
@@ -33,7 +35,7 @@ export interface DutyOptions {
   readonly forgetMs?: number;
 }
 
-const REPLICAS = 3;
+export const REPLICAS = 3;
 export const HOLD_DOWN_MS = 60_000;
 const FORGET_MS = 86_400_000;
 
@@ -53,6 +55,7 @@ export function dutiesOf(
   const entries: ControlEntry[] = [];
   for (const { id, state: present } of members)
     if (present === 'active' && silent.includes(id)) entries.push({ kind: 'state', id, state: 'down' });
+  if (isRaiseDue(state)) entries.push({ kind: 'version', version: CLUSTER_VERSION });
   // A map is computed from applied state, so the entries above must be applied first.
   if (entries.length > 0) return entries;
   const { map } = mapFor(state, timeMs, options);

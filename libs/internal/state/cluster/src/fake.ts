@@ -1,6 +1,7 @@
 /** Cluster fixtures for specs and simulations, exported as `@ringwatch/cluster/fake`. */
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
-import { CLUSTER_VERSION, type MemberProfile } from './control-entry.ts';
+import { CLUSTER_VERSION } from './cluster-version.ts';
+import type { MemberProfile } from './control-entry.ts';
 import { ControlState } from './control-state.ts';
 
 export function profileOf(id: string, zone = ''): MemberProfile {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readControl, versionFor } from './control-entry.ts';
+import { readControl } from './control-entry.ts';
 import { HaTable, type HaChange } from './ha-table.ts';
 
 /** As brokers store them. Do not change these texts. */
@@ -19,19 +19,17 @@ const SNAPSHOT = `[{"pair":"p","replica":"b","index":3,"first":{"replica":"a","t
   "replicas":[{"name":"b","seenMs":101,"newestMs":98,"upMs":97,"series":[[8,101]]},
     {"name":"a","seenMs":100,"newestMs":99,"upMs":0,"series":[[7,100]]}]}]`;
 
-test('the stored entries need version 9, and give the stored snapshot', () => {
+test('the stored entries give the stored snapshot', () => {
   const table = new HaTable();
   for (const [i, text] of ENTRIES.entries()) {
     const entry = readControl(Buffer.from(text));
-    expect(versionFor(entry)).toBe(9);
     expect(table.apply(i + 1, entry as HaChange, entry.timeMs)).toBeUndefined();
   }
   expect(table.byPair).toEqual(new HaTable(JSON.parse(SNAPSHOT)).byPair);
 });
 
-test('the stored restart needs version 10, and discards only the election that it names', () => {
+test('the stored restart discards only the election that it names', () => {
   const entry = readControl(Buffer.from(RESTART));
-  expect(versionFor(entry)).toBe(10);
   const table = new HaTable(JSON.parse(SNAPSHOT));
   expect(table.apply(4, entry as HaChange, entry.timeMs)).toBeUndefined();
   expect(table.byPair.get('p')).toMatchObject({ replica: 'a', lease: { afterMs: 0, untilMs: 20 } });

@@ -1,7 +1,5 @@
 export {
-  CLUSTER_VERSION,
   encodeControl,
-  versionFor,
   type AnyControlEntry,
   type ControlEntry,
   type CopyState,
@@ -9,6 +7,13 @@ export {
   type MemberProfile,
   type RecoveredCopy,
 } from './control-entry.ts';
+export {
+  CLUSTER_VERSION,
+  CLUSTER_VERSION_MIN,
+  migrateCluster,
+  needsMigration,
+  SINCE_VERSION,
+} from './cluster-version.ts';
 export { ClusterReconciler, type ReconcilerOptions } from './cluster-reconciler.ts';
 export type { ControlPort } from './control-port.ts';
 export { ControlMachine } from './control-machine.ts';

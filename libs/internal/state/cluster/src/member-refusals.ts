@@ -7,7 +7,7 @@ import type { ControlEntry, MemberProfile } from './control-entry.ts';
 import { refusal, type CopyTable } from './copy-table.ts';
 import { memberNameOf } from './member-names.ts';
 
-/** The maximum number of members, from cluster version 7. */
+/** The maximum number of members. */
 export const BROKERS_MAX = 50;
 
 interface MembershipState extends ClusterTopology {
@@ -19,7 +19,7 @@ export function joinRefusal(state: MembershipState, { id, version }: MemberProfi
   const { clusterVersion, members, copies } = state;
   if (version < clusterVersion)
     return refusal('old_release', `the cluster has version ${clusterVersion}: upgrade the broker`);
-  // Older brokers apply the same log without this limit.
+  // A log below version 7 was written without this limit.
   if (copies === undefined || members.has(id) || members.size < BROKERS_MAX) return undefined;
   const detail = `cannot add ${id}: the cluster is at its limit of ${BROKERS_MAX} brokers; remove one first`;
   return refusal('too_many_members', detail);
@@ -53,7 +53,7 @@ export function recoveryRefusal(
   { lost, copies }: ControlEntry & { kind: 'recover' },
 ): Fault | undefined {
   if (table === undefined)
-    return refusal('old_cluster_version', 'this recovery needs cluster version 7; run ringwatch finalise');
+    return refusal('old_cluster_version', 'cannot recover: the cluster has not migrated yet');
   const survives = (id: string): boolean => members.has(id) && !lost.includes(id);
   if (![...members.values()].some(({ id, state }) => survives(id) && state !== 'leaving'))
     return refusal('last_member', 'a recovery cannot remove the last broker');

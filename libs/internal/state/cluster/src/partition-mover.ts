@@ -1,6 +1,5 @@
 /**
- * Moves the Raft groups that this broker leads towards the partition map, in a cluster whose members hold
- * only their share.
+ * Moves the Raft groups that this broker leads towards the partition map.
  *
  * 1. A member is added only after it has recorded its copy. Additions and promotions are recorded in the
  *    control group before they happen, so a copy is never released while its member may be in the group.
@@ -28,7 +27,7 @@ interface Upcoming {
 
 export class PartitionMover {
   constructor(
-    private readonly control: ControlPort,
+    private readonly control: Pick<ControlPort, 'state' | 'propose'>,
     private readonly partition: number,
     private readonly group: MovedGroup,
   ) {}
@@ -100,7 +99,7 @@ export class PartitionMover {
   }
 }
 
-export function idsOf({ members }: ControlState, nodes: readonly NodeId[]): readonly string[] {
+function idsOf({ members }: ControlState, nodes: readonly NodeId[]): readonly string[] {
   const ids: string[] = [];
   for (const { id, nodeId } of members.values()) if (nodes.includes(nodeId)) ids.push(id);
   return ids;
@@ -111,7 +110,7 @@ function nodesOf({ members }: ControlState, ids: readonly string[]): readonly No
 }
 
 /** Returns the nodes that should be voters of a partition, the preferred leader first. */
-export function votersOf({ map, members }: ControlState, partition: number): readonly NodeId[] {
+function votersOf({ map, members }: ControlState, partition: number): readonly NodeId[] {
   const wanted = (map.replicas[partition] ?? []).flatMap((id) => members.get(id) ?? []);
   return readiestFirst(wanted).map(({ nodeId }) => nodeId);
 }

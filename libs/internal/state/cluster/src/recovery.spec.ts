@@ -1,4 +1,4 @@
-import { FEATURE_VERSIONS } from '@ringwatch/kernel';
+import { CLUSTER_VERSION } from './cluster-version.ts';
 import { expect, test } from 'vitest';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState } from './control-state.ts';
@@ -7,7 +7,7 @@ const addresses = { http: '', grpc: '', cluster: '', raft: '' };
 
 function fiveBrokers(): ControlState {
   const members = ['a', 'b', 'c', 'd', 'e'].map((id) => {
-    return { id, zone: id, weight: 1, version: FEATURE_VERSIONS.partialPlacement, addresses };
+    return { id, zone: id, weight: 1, version: CLUSTER_VERSION, addresses };
   });
   const replicas = [
     ['a', 'c', 'd'],

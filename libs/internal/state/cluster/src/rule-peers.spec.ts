@@ -4,7 +4,6 @@ import { foundedState } from './fake.ts';
 import { rulePeersOf } from './rule-peers.ts';
 
 test.each<Partial<ClusterMember>>([
-  { version: 7 },
   { state: 'down' },
   { state: 'leaving' },
   { inMaintenance: true },

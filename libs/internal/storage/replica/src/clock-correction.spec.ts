@@ -37,7 +37,7 @@ test('a host that reported from the future is offline, and its next report becom
   expect(await bench.submit(loadReport('a', bench.now))).toEqual([ReportStatus.accepted]);
 });
 
-test('before finalise, a current report is late, as on a broker of 0.3.0', async () => {
+test('in a log without the setting correctsClock, a current report is late', async () => {
   const { bench, host, future } = await correctClock(9);
   expect(await bench.submit(loadReport('a', bench.now))).toEqual([ReportStatus.late]);
   expect(host.latestTimestamp).toBe(future);

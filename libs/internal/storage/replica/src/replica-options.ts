@@ -47,8 +47,6 @@ export interface ReplicaOptions {
   readonly hostRetentionMs?: number | undefined;
   /** The number of short-lived hosts that stay for their rollups alone. Default 10,000. */
   readonly shortLivedHostsMax?: number | undefined;
-  /** Returns true once the cluster version allows rollups of imported series. Default: never. */
-  readonly allowsSampleRollups?: (() => boolean) | undefined;
   /** The earlier retentions of a host, and the times at which they ended. All are milliseconds. */
   readonly pastRetentionsOf?:
     | ((hostId: string) => readonly { untilMs: number; retentionMs: number }[])

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ALL_TIME, BlockScan, minuteBlockOf, toRollups } from '@ringwatch/history-blocks';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   DAY,
   KEPT_DAY,
@@ -14,6 +14,7 @@ import {
   sealFrequentReports,
   type FixtureStore,
 } from './block-fixture.suite.ts';
+import { MinuteBuilder } from './jobs/minute-builder.ts';
 
 function createStore() {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-minutes-'));
@@ -68,13 +69,13 @@ test('a stored minute block reads back: fix the code, not the fixture', async ()
   expect(await readMinutes(await open())).toEqual(EXPECTED);
 });
 
-test('existing blocks get minute blocks after finalise, for frequent reports only', async () => {
+test('existing blocks get minute blocks, for frequent reports only', async () => {
   const { open, listFiles } = createStore();
   const opened = await open();
-  opened.guards.allowsMinutes = () => false;
+  const build = vi.spyOn(MinuteBuilder.prototype, 'build').mockResolvedValue();
   await sealFrequentReports(opened);
   expect(listFiles('minute')).toEqual([]);
-  opened.guards.allowsMinutes = () => true;
+  build.mockRestore();
   await opened.sealed.maintain();
   expect(await readMinutes(opened)).toEqual(EXPECTED);
 });

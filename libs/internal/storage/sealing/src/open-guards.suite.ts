@@ -4,7 +4,6 @@ import type { SealingGuards } from './sealed-store.ts';
 export function createOpenGuards(): SealingGuards {
   return {
     isAllowed: () => true,
-    allowsMinutes: () => true,
     unflushedFrom: () => Infinity,
     knowsRoutes: () => true,
   };

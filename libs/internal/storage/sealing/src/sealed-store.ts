@@ -37,10 +37,8 @@ const TICK_MS = 1_000;
 
 /** The facts from the broker's logs that decide whether history may be sealed or deleted. */
 export interface SealingGuards {
-  /** Whether new blocks may be written. Earlier releases cannot read them. */
+  /** Whether new blocks may be written. */
   isAllowed(): boolean;
-  /** The same for minute blocks. */
-  allowsMinutes(): boolean;
   /** The partition's log has no unflushed data before the returned time, in Unix seconds. 0 if unknown. */
   unflushedFrom(partition: number): number;
   /** False while a starting replica may have a route with a bucket in the part of its log that it lacks. */
@@ -106,7 +104,6 @@ export class SealedStore {
       spareBytes: options.spareBytes ?? (() => spareBytesIn(database.folder)),
       awaitsUpload: (block) => this.uploader.awaitsUpload(block),
       isAllowed: () => guards.isAllowed(),
-      allowsMinutes: () => guards.allowsMinutes(),
       unflushedFrom: (partition) => guards.unflushedFrom(partition),
       retentionMs: options.retentionMs ?? (() => ROLLUP_RETENTION_MS),
       isPaused: (partition) => this.#isPaused(partition),

@@ -97,9 +97,12 @@ export class BrokerProcess {
     await this.#thread.run(() => (broker.process = this));
     this.#others.know(control.state.members, control.state.nextNodeId);
     this.#others.watch(() => undefined);
+    // The operator forgets the flag at every restart after the hold has been recorded.
+    const hasFlag =
+      world.rules.isHeld && node.id === 1 && !control.state.members.get(member.id)?.holdsVersion;
     startReconciliation({
       ...world.settings,
-      member: () => member,
+      member: () => (hasFlag ? { ...member, holdsVersion: true } : member),
       control: this.#controlPort(),
       onControlChange: (listener) => this.#control.onChange(listener),
       host: replicas,

@@ -1,5 +1,6 @@
 /** The invariants of a simulated cluster, beyond those of its individual Raft groups. */
 import {
+  CLUSTER_VERSION_MIN,
   dutiesOf,
   type ClusterMember,
   type ControlState,
@@ -54,6 +55,8 @@ export class ClusterInvariants {
   /** Stored instead of thrown, because violations are detected inside the code under test. */
   violation: Violation | undefined;
   promotions = 0;
+  /** True until the operator finalises a held cluster. */
+  isHeld = false;
   /**
    * Nodes whose machines are destroyed. They may remain members if they are marked down and are not voters.
    */
@@ -105,6 +108,8 @@ export class ClusterInvariants {
     if (state.appliedIndex % Math.ceil(state.placements.length / PARTITIONS_PER_COMPARISON) === 0)
       this.world.controlInvariants.applied(node, state.appliedIndex, xxh32(JSON.stringify(state.snapshot())));
     this.#record(state);
+    if (this.isHeld && state.clusterVersion > CLUSTER_VERSION_MIN)
+      this.fail('the version rose despite a hold');
     for (const was of before.members) {
       const member = state.members.get(was.id);
       if (member === undefined) this.#isForgotten(was);

@@ -1,8 +1,13 @@
 /** The shape of a simulated cluster, and of the operations on it. */
-import type { InitialCluster, MemberProfile } from '@ringwatch/cluster';
+import {
+  CLUSTER_VERSION_MIN,
+  SINCE_VERSION,
+  type InitialCluster,
+  type MemberProfile,
+} from '@ringwatch/cluster';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
-import { FEATURE_VERSIONS, randomBelow, type Random } from '@ringwatch/kernel';
+import { randomBelow, type Random } from '@ringwatch/kernel';
 
 export interface Scenario {
   /** The number of brokers that bootstrap the cluster. */
@@ -13,10 +18,12 @@ export interface Scenario {
   readonly membersMax: number;
   /** The number of zones; 0 if brokers have no zone. */
   readonly zones: number;
-  /** If true, every broker starts with every partition, until the operator finalises the cluster. */
+  /** If true, the cluster has the oldest version, in which every broker has every partition. It must migrate. */
   readonly isOld: boolean;
-  /** If true, an old cluster must converge after the faults before the operator finalises it. */
-  readonly isFinalisedLast: boolean;
+  /** If true, the last bootstrap member never starts, so it never announces an upgrade. */
+  readonly hasDeadFounder: boolean;
+  /** If true, the first broker holds the previous version until the operator finalises the cluster. */
+  readonly isHeld: boolean;
   /** If true, the operator replaces every machine instead of acting at random. */
   readonly isReplacing: boolean;
   /** The mean time between two writes to the cluster. */
@@ -27,21 +34,22 @@ export interface Scenario {
 }
 
 const REPLACING_EVERY = 3;
-const OLD_EVERY = 4;
-const FINALISED_LAST_EVERY = 2 * OLD_EVERY;
+const UPGRADED_EVERY = 4;
 
 /** A cluster of three to seven brokers. */
 export function smallScenario(seed: number, random: Random): Scenario {
   const isReplacing = seed % REPLACING_EVERY === 0;
   const founders = isReplacing ? 3 : 3 + randomBelow(random, 3);
+  const isOld = seed % UPGRADED_EVERY === 1;
   return {
     founders,
     partitions: 1 + randomBelow(random, 4),
     growsTo: founders,
     membersMax: 7,
     zones: [0, 2, 3, 4][randomBelow(random, 4)] as number,
-    isOld: seed % OLD_EVERY === 1,
-    isFinalisedLast: seed % FINALISED_LAST_EVERY === OLD_EVERY + 1,
+    isOld,
+    hasDeadFounder: isOld && founders > 3,
+    isHeld: seed % UPGRADED_EVERY === 2,
     isReplacing,
     writeEveryMs: 600,
     failingMs: 180_000,
@@ -56,7 +64,8 @@ export const LARGE_SCENARIO: Scenario = {
   membersMax: 50,
   zones: 3,
   isOld: false,
-  isFinalisedLast: false,
+  hasDeadFounder: false,
+  isHeld: false,
   isReplacing: false,
   writeEveryMs: 30,
   failingMs: 60_000,
@@ -67,13 +76,12 @@ export function profileFor(nodeId: number, { zones }: Scenario): MemberProfile {
   return profileOf(`b${nodeId}`, zones === 0 ? '' : `zone-${nodeId % zones}`);
 }
 
-/** Returns the bootstrap record. The brokers of an old cluster have been upgraded since they wrote it. */
+/** Returns the bootstrap record. The brokers of an old or held cluster have been upgraded since. */
 export function foundingOf(scenario: Scenario): InitialCluster {
-  const { founders, partitions, isOld } = scenario;
+  const { founders, partitions, isOld, isHeld } = scenario;
   const current = Array.from({ length: founders }, (_, i) => profileFor(i + 1, scenario));
-  const members = isOld
-    ? current.map((one) => ({ ...one, version: FEATURE_VERSIONS.partialPlacement - 1 }))
-    : current;
+  const version = isOld ? SINCE_VERSION.copies - 1 : CLUSTER_VERSION_MIN;
+  const members = isOld || isHeld ? current.map((member) => ({ ...member, version })) : current;
   const { replicas } = nextMap(emptyMap(partitions), members).map;
   return { clusterId: 'simulated', partitions, members, replicas };
 }

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { IS_FULL, seedList } from '../../../../../tools/services/seeds.mjs';
 import { simulateCluster } from './simulate-cluster.ts';
 
-/** Seed 1 starts with an old cluster, and seed 3 with a current one whose machines are all replaced. */
-const QUICK_SEEDS = [1, 3];
+/** Seed 1 migrates an old cluster, seed 2 holds its version, and seed 3 replaces all machines. */
+const QUICK_SEEDS = [1, 2, 3];
 const isQuick = !IS_FULL && process.env['CLUSTER_SEEDS'] === undefined;
 const SEEDS = isQuick ? QUICK_SEEDS : seedList('CLUSTER_SEEDS', { quick: QUICK_SEEDS.length, full: 16 });
 
@@ -17,8 +17,8 @@ test.each(SEEDS)(
     expect(counters.operations).toBeGreaterThan(50);
     expect(counters.writes).toBeGreaterThan(100);
     expect(counters.completeReads).toBeGreaterThan(20);
-    // Every third seed replaces all three machines, and every fourth seed starts with an old cluster.
+    // Every third seed replaces all three machines, and every fourth seed holds its version.
     expect(counters.replaced).toBe(seed % 3 === 0 ? 3 : 0);
-    expect(counters.finalised).toBe(seed % 4 === 1 ? 1 : 0);
+    expect(counters.finalised).toBe(seed % 4 === 2 ? 1 : 0);
   },
 );

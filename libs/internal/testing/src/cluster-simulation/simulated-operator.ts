@@ -67,8 +67,9 @@ export class SimulatedOperator {
   /** Operates the cluster as the scenario prescribes, until {@link stop}. */
   start(): void {
     const { scenario, time, random } = this.world;
-    if (scenario.isFinalisedLast) this.#finaliseOnceConverged();
-    else if (scenario.isOld) time.after(random.next() * FINALISE_MS_MAX, () => this.#finalise());
+    this.world.rules.isHeld = scenario.isHeld;
+    if (scenario.isHeld) time.after(random.next() * FINALISE_MS_MAX, () => this.#finalise());
+    if (scenario.hasDeadFounder) this.#lose(this.#nodes[scenario.founders - 1] as SimulatedNode);
     this.#crashMoves();
     if (scenario.isReplacing) this.#replaceAll();
     else this.#grow();
@@ -81,12 +82,15 @@ export class SimulatedOperator {
     time.after(POLL_MS, () => this.#grow());
   }
 
-  #finaliseOnceConverged(): void {
-    if (this.#isStopped && this.world.rules.pendingReason() === undefined) this.#finalise();
-    else this.world.time.after(POLL_MS, () => this.#finaliseOnceConverged());
+  #lose(node: SimulatedNode): void {
+    this.counts.lost++;
+    this.absent.add(node);
+    this.world.rules.lost.add(node.id);
+    node.kill();
   }
 
   #finalise(): void {
+    this.world.rules.isHeld = false;
     if (this.world.state().clusterVersion === CLUSTER_VERSION) {
       this.counts.finalised++;
       return;
@@ -136,7 +140,7 @@ export class SimulatedOperator {
 
   /** Returns the operator's unfinished work, or undefined if there is none. */
   pending(): string | undefined {
-    if (this.world.state().clusterVersion < CLUSTER_VERSION) return 'the cluster is not finalised yet';
+    if (this.world.state().clusterVersion < CLUSTER_VERSION) return 'the cluster version has not risen yet';
     const { length } = this.#toReplace;
     return length === 0 ? undefined : `${length} brokers are not replaced yet`;
   }
@@ -148,7 +152,7 @@ export class SimulatedOperator {
   #replaceNext(): void {
     const { time, random, rules } = this.world;
     const node = this.#toReplace[randomBelow(random, this.#toReplace.length)] as SimulatedNode;
-    // A member that is destroyed before it announces its upgrade blocks finalisation until it is removed.
+    // A member that is destroyed before it announces its upgrade blocks the next version until it is removed.
     const isUpgrading = [...this.world.state().members.values()].some((one) => one.version < CLUSTER_VERSION);
     if (isUpgrading || rules.pendingReason() !== undefined) {
       time.after(POLL_MS, () => this.#replaceNext());
@@ -192,12 +196,11 @@ export class SimulatedOperator {
       this.counts.cuts++;
       this.#cut(node, this.#nodes[randomBelow(random, brokers.size)] as SimulatedNode);
     } else if (!this.#isAnyMemberAbsent() && rules.pendingReason() === undefined) {
-      const isLost = chance > 0.85 && staying.length > MEMBERS_MIN;
-      this.counts[isLost ? 'lost' : 'away']++;
+      if (chance > 0.85 && staying.length > MEMBERS_MIN) return this.#lose(node);
+      this.counts.away++;
       this.absent.add(node);
-      if (isLost) rules.lost.add(node.id);
       node.kill();
-      if (!isLost) time.after(random.next() * AWAY_MS_MAX, () => this.#bringBack(node));
+      time.after(random.next() * AWAY_MS_MAX, () => this.#bringBack(node));
     }
   }
 

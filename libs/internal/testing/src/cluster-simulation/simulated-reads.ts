@@ -4,7 +4,7 @@
  */
 import type { ControlState } from '@ringwatch/cluster';
 import type { PartitionDirectory } from '@ringwatch/cluster-node';
-import { Fault, hasFeature, sleep, type Clock } from '@ringwatch/kernel';
+import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { LocalReader, RoutedReader, servePeerRead, type RoutedReaderOptions } from '@ringwatch/query';
 import type { Missing, RangeAnswer, ReplicaReader } from '@ringwatch/replica';
@@ -64,9 +64,7 @@ export class SimulatedReads {
     this.#reader = new RoutedReader({
       partitionCount,
       local: this.#local,
-      servesAll: () =>
-        !hasFeature(state().clusterVersion, 'routedReads') ||
-        this.#partitions.every((partition) => replicas.serves(partition)),
+      servesAll: () => this.#partitions.every((partition) => replicas.serves(partition)),
       replicasOf: (partition) => directory.replicasOf(partition),
       call: (address, request, signal) => this.#call(address, request, signal),
       clock,

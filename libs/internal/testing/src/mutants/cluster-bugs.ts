@@ -4,6 +4,8 @@ import type { PlantedBug } from './planted-bug.ts';
 const MOVE = 'libs/internal/state/cluster/src/partition-move.ts';
 const MOVES = 'libs/internal/state/cluster/src/group-moves.ts';
 const WORK = 'libs/internal/state/cluster/src/cluster-reconciler.ts';
+const MOVER = 'libs/internal/state/cluster/src/partition-mover.ts';
+const VERSION = 'libs/internal/state/cluster/src/cluster-version.ts';
 const STATE = 'libs/internal/state/cluster/src/control-state.ts';
 const DUTIES = 'libs/internal/state/cluster/src/duties.ts';
 const DETECTOR = 'libs/internal/state/cluster/src/failure-detector.ts';
@@ -105,8 +107,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: WORK,
-        find: 'if (versionFor(entry) <= state.clusterVersion) await',
-        replace: 'if (versionFor(entry) > state.clusterVersion) await',
+        find: 'if (step === undefined && group.isLeader) await',
+        replace: 'if (false) await',
       },
     ],
   },
@@ -129,8 +131,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     why: 'A member that leaves at that moment is removed and unreachable, but still counts as a voter.',
     edits: [
       {
-        file: WORK,
-        find: 'if (group.isLeader && rising.length > 0) await',
+        file: MOVER,
+        find: 'if (added.length + rising.length > 0) await',
         replace: 'if (false) await',
       },
     ],
@@ -202,5 +204,17 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     edits: [
       { file: MULTI_RAFT, find: 'writeTombstone(this.#options.wal, id);', replace: 'void writeTombstone;' },
     ],
+  },
+  {
+    id: 'M19',
+    title: 'a restart without the flag ends a hold',
+    why: 'A forgotten flag makes the rollback impossible.',
+    edits: [{ file: VERSION, find: '?? members.get(member.id)?.holdsVersion ', replace: '' }],
+  },
+  {
+    id: 'M20',
+    title: 'the migration waits for the announcement of a dead member',
+    why: 'The cluster never serves.',
+    edits: [{ file: VERSION, find: 'known.version >= CLUSTER_VERSION_MIN', replace: 'true' }],
   },
 ];

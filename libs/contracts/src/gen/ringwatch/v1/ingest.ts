@@ -86,14 +86,6 @@ export interface BatchAck {
   readonly faults: readonly ItemFault[];
   /** The log positions at which the reports were applied. Empty if no report was accepted. */
   readonly applied: readonly LogPosition[];
-  /**
-   * Use `applied`. The sum of the applied indexes of all partitions; 0 when `applied` is empty.
-   *
-   * @deprecated
-   */
-  readonly index?:
-    | number
-    | undefined;
   /** Another broker leads a partition of the batch. The sender's map of leaders may be out of date. */
   readonly forwarded?: boolean | undefined;
 }
@@ -410,16 +402,7 @@ export const Batch: MessageFns<Batch> = {
 };
 
 function createBaseBatchAck(): BatchAck {
-  return {
-    sequence: 0,
-    accepted: 0,
-    duplicates: 0,
-    late: 0,
-    faults: [],
-    applied: [],
-    index: undefined,
-    forwarded: undefined,
-  };
+  return { sequence: 0, accepted: 0, duplicates: 0, late: 0, faults: [], applied: [], forwarded: undefined };
 }
 
 export const BatchAck: MessageFns<BatchAck> = {
@@ -441,9 +424,6 @@ export const BatchAck: MessageFns<BatchAck> = {
     }
     for (const v of message.applied) {
       LogPosition.encode(v!, writer.uint32(58).fork()).join();
-    }
-    if (message.index !== undefined) {
-      writer.uint32(40).uint64(message.index);
     }
     if (message.forwarded !== undefined) {
       writer.uint32(64).bool(message.forwarded);
@@ -510,14 +490,6 @@ export const BatchAck: MessageFns<BatchAck> = {
             }
 
             message.applied.push(LogPosition.decode(reader, reader.uint32()));
-            continue;
-          }
-          case 5: {
-            if (tag !== 40) {
-              break;
-            }
-
-            message.index = longToNumber(reader.uint64());
             continue;
           }
           case 8: {

@@ -354,12 +354,6 @@ export interface Completeness {
   readonly missing: readonly Missing[];
   /** Age of the newest applied log entry that the response reflects, in milliseconds. */
   readonly stalenessMs: number;
-  /**
-   * Use `missing`. The same gaps as one text, for clients that read field 2 as a list of strings.
-   *
-   * @deprecated
-   */
-  readonly missingText?: string | undefined;
 }
 
 /** Hints about a query that succeeded, such as a requested metric that matches no series. */
@@ -1022,7 +1016,11 @@ export interface ClusterMember {
     | boolean
     | undefined;
   /** "main-thread" or "disk", while the broker runs but is far slower than its peers. */
-  readonly slowResource?: string | undefined;
+  readonly slowResource?:
+    | string
+    | undefined;
+  /** True while the broker keeps the cluster at its version, until an operator finalises the upgrade. */
+  readonly holdsVersion?: boolean | undefined;
 }
 
 export interface ClusterMember_AddressesEntry {
@@ -3095,7 +3093,7 @@ export const QueryEnd: MessageFns<QueryEnd> = {
 };
 
 function createBaseCompleteness(): Completeness {
-  return { partial: false, missing: [], stalenessMs: 0, missingText: undefined };
+  return { partial: false, missing: [], stalenessMs: 0 };
 }
 
 export const Completeness: MessageFns<Completeness> = {
@@ -3108,9 +3106,6 @@ export const Completeness: MessageFns<Completeness> = {
     }
     if (message.stalenessMs !== 0) {
       writer.uint32(25).double(message.stalenessMs);
-    }
-    if (message.missingText !== undefined) {
-      writer.uint32(18).string(message.missingText);
     }
     return writer;
   },
@@ -3150,14 +3145,6 @@ export const Completeness: MessageFns<Completeness> = {
             }
 
             message.stalenessMs = reader.double();
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.missingText = reader.string();
             continue;
           }
         }
@@ -7094,6 +7081,7 @@ function createBaseClusterMember(): ClusterMember {
     name: undefined,
     isLinkBroken: undefined,
     slowResource: undefined,
+    holdsVersion: undefined,
   };
 }
 
@@ -7140,6 +7128,9 @@ export const ClusterMember: MessageFns<ClusterMember> = {
     }
     if (message.slowResource !== undefined) {
       writer.uint32(114).string(message.slowResource);
+    }
+    if (message.holdsVersion !== undefined) {
+      writer.uint32(120).bool(message.holdsVersion);
     }
     return writer;
   },
@@ -7270,6 +7261,14 @@ export const ClusterMember: MessageFns<ClusterMember> = {
             }
 
             message.slowResource = reader.string();
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.holdsVersion = reader.bool();
             continue;
           }
         }

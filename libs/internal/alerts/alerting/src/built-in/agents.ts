@@ -106,8 +106,7 @@ export const AGENTS: readonly Definition[] = [
     summary: `${AGENT} cannot deliver its scraped samples`,
     description:
       "The samples wait on disk until the buffer drops them. The check `samples` of the agent's /readyz " +
-      'names the cause, such as a rate limit, a partition without a leader, or a missing `ringwatch ' +
-      'finalise`.',
+      'names the cause, such as a rate limit or a partition without a leader.',
   },
   {
     name: 'RingwatchAgentSeriesOmitted',

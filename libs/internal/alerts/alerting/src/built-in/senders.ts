@@ -5,7 +5,6 @@ const SENDER = 'sender {{ $labels.sender }}';
 const WITH_OWN_RULE = 'series_budget|schemas_full|native_histogram|delta|resource_collision';
 const LASTS_SECONDS = 300;
 const ENDS = `The alert ends ${LASTS_SECONDS / 60} minutes after the last loss.`;
-const FINALISE = 'They need cluster version 11: after an upgrade of all brokers, run `ringwatch finalise`.';
 const FREE_MEMORY =
   'Drop series at the sender, remove unwanted hosts with `ringwatch hosts delete`, or give the brokers ' +
   'more memory with --memory-bytes (RINGWATCH_MEMORY_BYTES).';
@@ -51,18 +50,7 @@ export const SENDERS: readonly Definition[] = [
       "The broker's log names the series and the reason. At a limit on series, memory or rate, brokers " +
       'refuse histograms before floats: raise the limit, or lower histogramSchemaMax in brokers/settings, ' +
       'which frees series after 15 minutes. For too many custom buckets, raise histogramBucketsMax. ' +
-      'After an upgrade of all brokers, run `ringwatch finalise`. ' +
       `To discard a histogram on purpose, add it to dropSeries. ${ENDS}`,
-  },
-  {
-    name: 'RingwatchDeltaMetricsDropped',
-    expression: droppedWithin(LASTS_SECONDS, 'reason="delta"', 'metric'),
-    forMs: 0,
-    severity: 'warning',
-    summary: `OTLP metrics with delta temporality of ${SENDER} are not stored, such as {{ $labels.metric }}`,
-    description:
-      `${FINALISE} Until then, set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative for the ` +
-      `SDK, or add the processor deltatocumulative to the Collector. ${ENDS}`,
   },
   {
     // The overlap of an old and a new pod in a rolling update does not fire.

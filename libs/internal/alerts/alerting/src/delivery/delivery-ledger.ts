@@ -22,8 +22,6 @@ import type { AlertNotice } from '../rule.ts';
 export interface DeliveryLog {
   /** The Raft term in which this broker leads, or undefined if it does not lead. */
   readonly leaderTerm: number | undefined;
-  /** False until the cluster version allows entries about deliveries. */
-  readonly recordsDeliveries: boolean;
   readDeliveries(): DeliveriesSnapshot;
   /** Resolves once a quorum has confirmed the leader. */
   catchUp(): Promise<unknown>;
@@ -53,9 +51,7 @@ export class DeliveryLedger {
     private readonly log: DeliveryLog | undefined,
   ) {
     this.#term = log?.leaderTerm;
-    this.#table = new DeliveryTable(
-      log?.recordsDeliveries ? log.readDeliveries() : { sinceMs: clock.nowMs() },
-    );
+    this.#table = new DeliveryTable(log?.readDeliveries() ?? { sinceMs: clock.nowMs() });
   }
 
   /** False once the ledger is closed, or this broker has lost or won the leadership. */
@@ -87,7 +83,7 @@ export class DeliveryLedger {
         outcome: at === 0 ? outcome && shorten(outcome) : undefined,
       };
       this.#table.apply(change);
-      if (this.log?.recordsDeliveries) this.#enqueue(this.log, change);
+      if (this.log !== undefined) this.#enqueue(this.log, change);
     }
   }
 

@@ -12,8 +12,7 @@ import { Refusal, type MessageReceiver, type Receiver } from './receiver.ts';
 
 const MINUTE = 60_000;
 
-/** @param recordsDeliveries false for a cluster that is not finalised. */
-function setUp(recordsDeliveries = true, fields: Partial<MessageReceiver> = {}) {
+function setUp(fields: Partial<MessageReceiver> = {}) {
   const clock = new FakeClock();
   const messages: string[] = [];
   const posts: string[] = [];
@@ -22,7 +21,6 @@ function setUp(recordsDeliveries = true, fields: Partial<MessageReceiver> = {}) 
   const table = new DeliveryTable();
   const log: DeliveryLog = {
     leaderTerm: 1,
-    recordsDeliveries,
     readDeliveries: () => table.snapshot(),
     catchUp: async () => undefined,
     commitDeliveries: async (change) => table.apply(change),
@@ -140,7 +138,7 @@ test('a message has its reason and its time', async () => {
   const reasons: string[] = [];
   const agesMs = new Set<number>();
   const repeatMinutes = IS_FULL ? 240 : 20;
-  const { clock, fire, resolve, after } = setUp(true, {
+  const { clock, fire, resolve, after } = setUp({
     repeatIntervalMs: repeatMinutes * MINUTE,
     send: async ({ reason, timeMs }) => {
       reasons.push(reason);
@@ -177,7 +175,7 @@ test('an alert that ends within group_wait sends nothing, also after a failover'
 });
 
 test('with a group_wait of 0, a short alert is sent and resolved', async () => {
-  const { fire, resolve, after } = setUp(true, { groupWaitMs: 0 });
+  const { fire, resolve, after } = setUp({ groupWaitMs: 0 });
   fire('a');
   expect(await after(0.25)).toEqual(['Down +a -']);
   resolve('a');
@@ -207,16 +205,6 @@ test('a new leader repeats nothing, and keeps the time of the reminder', async (
   expect(postsTo('webhook')).toHaveLength(2);
   notifier.clear();
   expect(await after(10)).toEqual(['Down +a -']);
-});
-
-test('a leader that has no record sends the alerts again', async () => {
-  const { notifier, fire, resolve, after } = setUp(false);
-  fire('a');
-  fire('b');
-  await after(1);
-  notifier.clear();
-  resolve('b');
-  expect(await after(10)).toEqual(['Down +a -b']);
 });
 
 test('a log that refuses entries stops no message, and causes no repeat', async () => {
@@ -260,7 +248,7 @@ test('only the recipients that deferred a message get it again', async () => {
   const sent: string[] = [];
   const retry = async () => (sent.push('retry') < 3 ? { problem: 'status 451', retry } : {});
   const send = async () => (sent.push('all'), { problem: 'status 451', retry });
-  const { notifier, fire, after } = setUp(true, { send });
+  const { notifier, fire, after } = setUp({ send });
   fire('a');
   await after(1);
   expect(notifier.stats[0]!.problem).toBe('status 451');
@@ -270,7 +258,7 @@ test('only the recipients that deferred a message get it again', async () => {
 });
 
 test('send_resolved: false sends only firing alerts', async () => {
-  const { fire, resolve, after } = setUp(true, { sendsResolved: false });
+  const { fire, resolve, after } = setUp({ sendsResolved: false });
   const messages = [];
   for (const change of [fire, resolve, fire]) {
     change('a');
@@ -305,7 +293,7 @@ test('a dead host is one incident, although its other alerts end later', async (
 
 test('an alert that outlasts its source is sent, and so is one whose receiver lacks the source', async () => {
   const outlasting = setUp();
-  const team = setUp(true, { filter: new LabelFilter('alertname=ExporterDown') });
+  const team = setUp({ filter: new LabelFilter('alertname=ExporterDown') });
   for (const { fire } of [outlasting, team]) {
     fire('db', 'HostOffline');
     fire('db:9100', 'ExporterDown');
@@ -335,20 +323,17 @@ test('a silence withholds alerts until it ends, except from Alertmanager', async
   expect(postsTo('webhook')).toEqual(['webhook firing']);
 });
 
-test.each([true, false])(
-  'the end of a sent alert passes a silence after a failover (record: %s)',
-  async (records) => {
-    const { notifier, fire, resolve, silence, after, postsTo } = setUp(records);
-    fire('a');
-    await after(1);
-    silence('instance=a', 600);
-    expect(await after(300)).toEqual([]);
-    notifier.clear();
-    resolve('a');
-    expect(await after(30)).toEqual(['Down + -a']);
-    expect(postsTo('webhook')).toEqual(['webhook firing', 'webhook resolved']);
-  },
-);
+test('the end of a sent alert passes a silence after a failover', async () => {
+  const { notifier, fire, resolve, silence, after, postsTo } = setUp();
+  fire('a');
+  await after(1);
+  silence('instance=a', 600);
+  expect(await after(300)).toEqual([]);
+  notifier.clear();
+  resolve('a');
+  expect(await after(30)).toEqual(['Down + -a']);
+  expect(postsTo('webhook')).toEqual(['webhook firing', 'webhook resolved']);
+});
 
 test("a webhook's group ends even if a silenced alert of its name still fires", async () => {
   const { fire, resolve, silence, after, postsTo } = setUp();
@@ -361,23 +346,20 @@ test("a webhook's group ends even if a silenced alert of its name still fires", 
   expect(postsTo('webhook')).toEqual(['webhook firing', 'webhook resolved']);
 });
 
-test.each([true, false])(
-  'an alert that flaps under a silence is closed once after a failover (record: %s)',
-  async (records) => {
-    const { notifier, fire, resolve, silence, after, postsTo } = setUp(records);
-    fire('a');
-    await after(1);
-    silence('instance=a', 600);
-    notifier.clear();
-    const messages = [];
-    for (const change of [fire, resolve, fire, resolve, fire, resolve]) {
-      change('a');
-      messages.push(...(await after(10)));
-    }
-    expect(messages).toEqual(['Down + -a']);
-    expect(postsTo('webhook')).toEqual(['webhook firing', 'webhook resolved']);
-  },
-);
+test('an alert that flaps under a silence is closed once after a failover', async () => {
+  const { notifier, fire, resolve, silence, after, postsTo } = setUp();
+  fire('a');
+  await after(1);
+  silence('instance=a', 600);
+  notifier.clear();
+  const messages = [];
+  for (const change of [fire, resolve, fire, resolve, fire, resolve]) {
+    change('a');
+    messages.push(...(await after(10)));
+  }
+  expect(messages).toEqual(['Down + -a']);
+  expect(postsTo('webhook')).toEqual(['webhook firing', 'webhook resolved']);
+});
 
 test('a rejected group blocks no other, is reported, and is delivered later', async () => {
   const { notifier, rejected, fire, after } = setUp();

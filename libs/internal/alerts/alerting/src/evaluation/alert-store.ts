@@ -1,6 +1,6 @@
 /**
  * The alerts as the leader sees them during one term: the committed alerts, plus the latest values and
- * annotations, which are not committed. Before the cluster is finalised, all alerts exist only here.
+ * annotations, which are not committed.
  *
  * A transition becomes visible only after it is committed.
  */
@@ -55,7 +55,7 @@ export class AlertStore {
     const { alerts, refusal } = this.#budget.admit(key, this.read(key)?.alerts ?? NO_ALERTS, wanted);
     this.#budget.account(key, alerts);
     try {
-      for (const change of this.log.isDurable ? this.#changesTo(key, origin, alerts) : []) {
+      for (const change of this.#changesTo(key, origin, alerts)) {
         signal.throwIfAborted();
         await this.log.commit({ ...change, base: this.#revisionOf(key) });
       }

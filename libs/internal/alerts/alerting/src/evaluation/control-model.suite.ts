@@ -34,7 +34,6 @@ export class ControlModel {
   /** The state after all committed entries. */
   readonly state = initialState();
   term = 0;
-  isDurable = true;
   outcome = (): CommitOutcome => 'ok';
   onCommit = (_rule: string, _before: RuleAlerts | undefined): void => undefined;
 
@@ -62,15 +61,10 @@ export class ControlModel {
 }
 
 export class ControlReplica implements AlertLog, DeliveryLog {
-  readonly recordsDeliveries = true;
   leaderTerm: number | undefined;
   #state = initialState();
 
   constructor(private readonly group: ControlModel) {}
-
-  get isDurable(): boolean {
-    return this.group.isDurable;
-  }
 
   get committed(): ReadonlyMap<string, RuleAlerts> {
     return this.#state.alerts;

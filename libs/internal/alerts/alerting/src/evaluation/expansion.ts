@@ -33,7 +33,7 @@ export interface ExpansionContext extends Omit<TemplateEnvironment, 'query'> {
   /** Called after each expansion with the length of its output. It may pause or throw. */
   checkpoint(characters: number): Promise<void> | undefined;
   /** Resolves with the result of an instant query, or with the reason for its failure. */
-  readonly runQuery?: ((expression: string) => Promise<QueryOutcome>) | undefined;
+  readonly runQuery: (expression: string) => Promise<QueryOutcome>;
   isLate?(): boolean;
 }
 
@@ -103,7 +103,7 @@ class Expander {
       try {
         return template(sample, this.#environment);
       } catch (error) {
-        if (!(error instanceof PendingQuery) || this.context.runQuery === undefined) throw error;
+        if (!(error instanceof PendingQuery)) throw error;
         this.#results.set(error.message, await this.context.runQuery(error.message));
         await this.context.checkpoint(error.message.length);
       }
@@ -111,7 +111,6 @@ class Expander {
   }
 
   #resultOf(expression: string): QueryOutcome {
-    if (this.context.runQuery === undefined) return 'it requires cluster version 8; run ringwatch finalise';
     this.#queryCalls++;
     const result = this.#results.get(expression);
     if (result !== undefined) return result;

@@ -33,7 +33,7 @@ export interface EvaluatorOptions extends DispatchOptions {
   readonly prepareQueries?: () => void;
   readonly write: WriteSamples;
   /** Returns the limits of recorded histograms. Default: those of the default settings. */
-  readonly histogramLimits?: () => HistogramLimits | undefined;
+  readonly histogramLimits?: () => HistogramLimits;
   /** If false, `ALERTS` is not written. Default: true. */
   readonly hasAlertSeries?: boolean;
   readonly notifier: Pick<Notifier, 'send' | 'clear'>;

@@ -10,8 +10,6 @@ import type { Expansion, RuleTemplates } from './expansion.ts';
 export interface AlertLog {
   /** The Raft term in which this broker leads, or undefined if it does not lead. */
   readonly leaderTerm: number | undefined;
-  /** False until the cluster version allows alert entries. */
-  readonly isDurable: boolean;
   /** The applied alerts, by rule key. */
   readonly committed: ReadonlyMap<string, RuleAlerts>;
   /** Resolves once a quorum has confirmed the leader and this broker has applied all committed entries. */
@@ -42,8 +40,6 @@ export interface RuleQuery {
   readonly queryOffsetMs?: number | undefined;
   readonly externalLabels?: AlertLabels | undefined;
   readonly externalUrl?: string | undefined;
-  /** False while older brokers could show the results of a template's queries to a limited token. */
-  readonly allowsQueries?: boolean;
   /** The gaps of these losses do not make the result partial. */
   readonly acceptedLosses?: readonly Loss[];
   readonly isolation?: Rule['isolation'];

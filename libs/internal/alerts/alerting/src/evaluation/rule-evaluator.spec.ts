@@ -128,14 +128,6 @@ test.each([
   expect(await bench.after()).toEqual(['a resolved']);
 });
 
-test('nothing is committed before finalise, and the alerts in memory are committed afterwards', async () => {
-  const bench = new Bench([testRule('Hot')]);
-  bench.group.isDurable = false;
-  expect([await bench.after(), bench.sent.length]).toEqual([[], 1]);
-  bench.group.isDurable = true;
-  expect([await bench.after(), bench.sent.length]).toEqual([['a firing'], 1]);
-});
-
 test('many transitions are split into several entries', async () => {
   const bench = new Bench([testRule('Hot')], { entryBytesMax: 2_000 });
   bench.hosts = Array.from({ length: 100 }, (_, i) => `host-${i}`);

@@ -17,9 +17,6 @@ const TICK_MS_MAX = 500;
 /** Bounds the scheduling overhead with many rules. */
 const TICK_MS_MIN = 20;
 
-export const NOT_DURABLE =
-  'alert state is kept in memory only, so a restart or failover resets it; run ringwatch finalise';
-
 export interface RuleStatus {
   readonly rule: Rule;
   readonly alerts: Alerts;
@@ -98,6 +95,5 @@ export class RuleEvaluator {
     this.options.prepareQueries?.();
     this.#term = new LeaderTerm(term, this.options, this.counts);
     logger.info({ term }, 'this broker evaluates the alerting rules');
-    if (!log.isDurable) logger.warn({}, NOT_DURABLE);
   }
 }

@@ -128,12 +128,6 @@ test('a new leader ends the ALERTS series of the alerts that it inherits', async
   expect(await writtenIn(bench, 2 * TAKEOVER_HOLD_MS)).toEqual([alerts('firing', 'stale')]);
 });
 
-test('ALERTS is not written before finalise', async () => {
-  const bench = new Bench([testRule('Hot')]);
-  bench.group.isDurable = false;
-  expect([await writtenIn(bench), bench.sent.length]).toEqual([[], 1]);
-});
-
 test.each([never, unavailable])(
   'failing writes (%#) change no notification of other groups',
   async (beforeWrite) => {

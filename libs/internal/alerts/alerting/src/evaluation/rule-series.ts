@@ -5,7 +5,7 @@ import type { HistogramLimits } from '@ringwatch/samples';
 import { alertSeries, recordedSeries } from '../derived-series.ts';
 import type { Rule } from '../rule.ts';
 import type { AlertStore } from './alert-store.ts';
-import type { AlertLog, RuleQueryResult, WriteSamples } from './ports.ts';
+import type { RuleQueryResult, WriteSamples } from './ports.ts';
 import { FIRST_DELAY_MS_MAX } from './rule-schedule.ts';
 import { SeriesWriter } from './series-writer.ts';
 
@@ -16,9 +16,8 @@ export const REMOVAL_GRACE_MS = FIRST_DELAY_MS_MAX + 2_000;
 const WARN_AT_FAILURES = 4;
 
 export interface RuleSeriesOptions {
-  readonly log: Pick<AlertLog, 'isDurable'>;
   readonly write: WriteSamples;
-  readonly histogramLimits?: () => HistogramLimits | undefined;
+  readonly histogramLimits?: () => HistogramLimits;
   readonly hasAlertSeries?: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -57,7 +56,6 @@ export class RuleSeries {
 
   /** Writes a rule's `ALERTS`. Never rejects: a failure affects neither its alerts nor its health. */
   async publishAlerts(rule: string, timeMs: number): Promise<void> {
-    if (!this.options.log.isDurable) return;
     this.#count(rule, await this.#writer.write(rule, timeMs, this.#alertSeriesOf(rule)));
   }
 

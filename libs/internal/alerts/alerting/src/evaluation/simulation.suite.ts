@@ -279,7 +279,7 @@ export class AlertSimulation {
     );
     const present = nowMs < this.#untilMs.empty ? [] : hosts;
     const samples = present.map((instance) => ({ labels: { instance }, value: 1 }));
-    const context = { compile: compileTemplate, checkpoint: () => undefined };
+    const context = { runQuery: async () => [], compile: compileTemplate, checkpoint: () => undefined };
     const expansions = await expandTemplates(templates, samples, context);
     return { samples, expansions, gaps: isPartial ? ['a gap'] : [], work: QUERY_WORK };
   };

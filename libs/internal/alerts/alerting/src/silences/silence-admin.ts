@@ -1,13 +1,13 @@
 /** Validates, creates, expires and lists silences for a caller with a scope of hosts. */
 import type { HostScope } from '@ringwatch/access';
 import { SILENCES_MAX, tooManySilences, type ControlEntry, type Silence } from '@ringwatch/cluster';
-import { Fault, hasFeature, Holdings, Shares, UNKNOWN_CLIENT, type Clock } from '@ringwatch/kernel';
+import { Fault, Holdings, Shares, UNKNOWN_CLIENT, type Clock } from '@ringwatch/kernel';
 import { RegexBudget } from '@ringwatch/promql/internal';
 import { LabelFilter } from './label-filter.ts';
 
 /** The leader's replica of the control group. */
 export interface SilenceLog {
-  readonly state: { readonly silences: readonly Silence[]; readonly clusterVersion: number };
+  readonly state: { readonly silences: readonly Silence[] };
   proposeHere(entry: ControlEntry): Promise<void>;
 }
 
@@ -49,9 +49,8 @@ export class SilenceAdmin {
     const atMs = this.clock.nowMs();
     const silence = { ...wanted, startsAtMs: Math.max(wanted.startsAtMs, atMs) };
     checkSilence(silence, atMs);
-    const hasShares = hasFeature(this.log.state.clusterVersion, 'silenceShares');
-    if (hasShares) this.#checkShare(silence, client, atMs);
-    const stored = hasShares ? { ...silence, client } : silence;
+    this.#checkShare(silence, client, atMs);
+    const stored = { ...silence, client };
     this.#proposed.add(stored);
     try {
       await this.log.proposeHere({

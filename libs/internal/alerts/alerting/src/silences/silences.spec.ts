@@ -1,5 +1,5 @@
 import { HostScope } from '@ringwatch/access';
-import { CLUSTER_VERSION, ControlState, versionFor } from '@ringwatch/cluster';
+import { ControlState } from '@ringwatch/cluster';
 import { TimeSlices } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -9,12 +9,12 @@ import { SilenceIndex } from './silence-index.ts';
 
 const HOUR = 3_600_000;
 
-function setUp(clusterVersion = CLUSTER_VERSION) {
+function setUp() {
   const clock = new FakeClock();
   const group = new ControlModel(clock);
   const log: SilenceLog = {
     get state() {
-      return { silences: group.state.silences, clusterVersion };
+      return { silences: group.state.silences };
     },
     proposeHere: (entry) => Promise.resolve().then(() => group.proposeHere(entry)),
   };
@@ -77,7 +77,7 @@ test.each([
   await expect(setUp().add('a', 'a=b', fields)).rejects.toThrow(cause);
 });
 
-test('the table is bounded and idempotent, is in snapshots, and needs cluster version 8', async () => {
+test('the table is bounded and idempotent, and is in snapshots', async () => {
   const { clock, group, add } = setUp();
   for (let round = 0; round < 3; round++) {
     for (let i = 0; i < 1_000; i++) await add(`${round} ${i}`, 'a=b');
@@ -88,8 +88,6 @@ test('the table is bounded and idempotent, is in snapshots, and needs cluster ve
   const { silences } = new ControlState(group.state.snapshot());
   expect(silences).toHaveLength(2_000);
   const { client: _, ...unowned } = silences[0]!;
-  expect(versionFor({ kind: 'silence', silence: unowned, atMs: 0 })).toBe(8);
-  expect(versionFor({ kind: 'silence', silence: silences[0]!, atMs: 0 })).toBe(9);
 });
 
 test("a client's concurrent requests reach the limit, and leave the reserve to others", async () => {
@@ -101,13 +99,6 @@ test("a client's concurrent requests reach the limit, and leave the reserve to o
   await flood('db', 300);
   expect(await add('own', 'a=b')).toMatchObject({ client: 'ops' });
   await expect(add('long', 'a=b', { comment: 'x'.repeat(1_000) })).rejects.toThrow('shorten it');
-});
-
-test('before cluster version 9, silences have no client and no reserve', async () => {
-  const { group, add } = setUp(8);
-  for (let i = 0; i < 1_000; i++) await add(`${i}`, 'a=b', {}, 'web');
-  await expect(add('own', 'a=b')).rejects.toMatchObject({ reason: 'too_many_silences' });
-  expect(Buffer.concat(group.entries).toString()).not.toContain('client');
 });
 
 test.each([

@@ -86,7 +86,7 @@ export class BatchDecoder {
       hasParts ||= keys.hasParts;
       addGroup(batch, invalid, group, keys);
     }
-    const request = { batch, invalid: invalid.summary, metadata: listed.metadata, unsupported: {} };
+    const request = { batch, invalid: invalid.summary, metadata: listed.metadata };
     return hasParts ? { ...request, hasParts } : request;
   }
 

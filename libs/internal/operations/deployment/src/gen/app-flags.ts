@@ -56,6 +56,7 @@ export const APP_FLAGS: Readonly<Record<App, Readonly<Record<string, string | re
     "zone": "text",
     "offline-after-ms": "number",
     "hold-down-ms": "number",
+    "hold-version": "boolean",
     "leader-balance-interval-ms": "number",
     "data-dir": "text",
     "restore": "text",

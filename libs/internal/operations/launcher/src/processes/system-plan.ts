@@ -111,6 +111,7 @@ export function planSystem(
         RINGWATCH_CONFIG_REDIS_URL: copy,
         ...configSync,
         RINGWATCH_FORMER_LISTEN: formerListen ?? describeFormerAddress(options.data, endpoints),
+        ...(options.holdsVersion && { RINGWATCH_HOLD_VERSION: 'true' }),
         ...notifications,
         ...memory,
       }),

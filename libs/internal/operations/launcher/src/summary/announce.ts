@@ -52,7 +52,11 @@ export async function announce(
     if (warning !== undefined) console.error(`ringwatch: warning: ${warning}`);
   const hints = [
     secured && system.isNewlySecured ? describeLocalClients(secured, endpoints) : undefined,
-    await finaliseHint(brokerUrl, get, secured && `--data ${quoteShell(options.data)}`),
+    await finaliseHint(brokerUrl, {
+      get,
+      target: secured && `--data ${quoteShell(options.data)}`,
+      holdsVersion: options.holdsVersion,
+    }),
   ];
   for (const hint of hints) if (hint !== undefined) console[options.json === true ? 'error' : 'log'](hint);
 }

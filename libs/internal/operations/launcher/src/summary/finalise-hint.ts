@@ -1,31 +1,31 @@
-/** Reminds the user to finalise an upgrade. The launcher upgrades all its brokers at once, so it is due. */
+/** Reminds the user that the cluster version is held, because only `ringwatch finalise` ends a hold. */
 import { CLUSTER_VERSION } from '@ringwatch/cluster';
-import { hasFeature } from '@ringwatch/kernel';
 import { getJson, type GetJson } from '../local-json.ts';
 
-/**
- * Resolves with undefined if the cluster is finalised, or if the broker does not report its version.
- * @param target the flags with which the CLI reaches this system.
- */
-export async function finaliseHint(
-  brokerUrl: string,
-  get: GetJson = getJson,
-  target = `--broker ${brokerUrl}`,
-): Promise<string | undefined> {
-  const version = await clusterVersionAt(brokerUrl, get).catch(() => undefined);
-  if (version === undefined || version >= CLUSTER_VERSION) return undefined;
-  const effect = !hasFeature(version, 'committedAlerts')
-    ? 'Alerts do not survive a restart'
-    : 'Some new features are off';
-  return `  This data was written by an earlier release. ${effect} until you run:
-
-    npx ringwatch ${target} finalise
-
-  The earlier release cannot open the data afterwards.
-`;
+export interface HintOptions {
+  readonly get?: GetJson | undefined;
+  /** The flags with which the CLI reaches this system. */
+  readonly target?: string | undefined;
+  /** True if this start requests a hold, which its brokers may not have announced yet. */
+  readonly holdsVersion?: boolean | undefined;
 }
 
-async function clusterVersionAt(brokerUrl: string, get: GetJson): Promise<number | undefined> {
-  const cluster = await get(`${brokerUrl}/api/v1/cluster?consistent=true`);
-  return (cluster as { readonly version?: number }).version;
+interface ClusterVersion {
+  readonly version: number;
+  readonly members: readonly { readonly holdsVersion?: boolean }[];
+}
+
+/** Resolves with undefined if the version is not held, or if the broker does not report it. */
+export async function finaliseHint(
+  brokerUrl: string,
+  { get = getJson, target = `--broker ${brokerUrl}`, holdsVersion = false }: HintOptions = {},
+): Promise<string | undefined> {
+  const response = await get(`${brokerUrl}/api/v1/cluster?consistent=true`).catch(() => undefined);
+  const { version = CLUSTER_VERSION, members = [] } = (response ?? {}) as Partial<ClusterVersion>;
+  const isHeld = holdsVersion || members.some((member) => member.holdsVersion);
+  if (version >= CLUSTER_VERSION || !isHeld) return undefined;
+  return `  The cluster is held at version ${version}, so that you can roll back. When this release works well, run:
+
+    npx ringwatch ${target} finalise
+`;
 }

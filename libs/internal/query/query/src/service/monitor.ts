@@ -3,7 +3,6 @@
  * aggregates, Top-K and the latest reports of a past time run in the query thread. All of them use only the
  * read port.
  */
-import { describeMissing } from '@ringwatch/broker-client';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { getHost, latestReports, listHosts, readHostPage } from '../consumers/typed/host-listings.ts';
@@ -54,21 +53,21 @@ export class Monitor {
         request,
         this.#runHere(signal, (context) => rawReports(request, context), profile),
       );
-      return withGapText(profile?.attachTo(raw) ?? raw);
+      return profile?.attachTo(raw) ?? raw;
     }
     const reply = await this.#thread.run(
       'stepped',
       { ...request, range: when.value, steps },
       orNever(signal),
     );
-    return withGapText({ ...withBuffers(reply), chunks: reply.chunks.map(asBuffer) });
+    return { ...withBuffers(reply), chunks: reply.chunks.map(asBuffer) };
   }
 
   aggregateHosts(
     request: wire.AggregateHostsRequest,
     signal?: AbortSignal,
   ): Promise<wire.AggregateHostsReply> {
-    return this.#thread.run('aggregate', request, orNever(signal)).then(withGapText);
+    return this.#thread.run('aggregate', request, orNever(signal));
   }
 
   topHosts(request: wire.TopHostsRequest, signal?: AbortSignal): Promise<wire.TopHostsReply> {
@@ -84,14 +83,14 @@ export class Monitor {
     const { at } = request;
     if (at === undefined) {
       const running = this.#runHere(signal, (context) => latestReports(request, context));
-      return withGapText(await this.#observe('latest', request, running));
+      return this.#observe('latest', request, running);
     }
-    return withGapText(withBuffers(await this.#thread.run('past', { ...request, at }, orNever(signal))));
+    return withBuffers(await this.#thread.run('past', { ...request, at }, orNever(signal)));
   }
 
   listHosts(request: wire.ListHostsRequest, signal?: AbortSignal): Promise<wire.ListHostsReply> {
     const running = this.#runHere(signal, (context) => listHosts(request, context));
-    return this.#observe('hosts', request, running).then(withGapText);
+    return this.#observe('hosts', request, running);
   }
 
   getHost(request: wire.GetHostRequest, signal?: AbortSignal): Promise<wire.Host> {
@@ -139,12 +138,4 @@ function withBuffers<T extends Pick<wire.GetLatestReply, 'schemas' | 'reports'>>
     schemas: reply.schemas.map((schema) => ({ ...schema, hash: asBuffer(schema.hash) })),
     reports: reply.reports.map((report) => ({ ...report, values: asBuffer(report.values) })),
   };
-}
-
-/** Adds the gaps as one text, which clients of release 529322a read. */
-function withGapText<T extends Pick<wire.ListHostsReply, 'completeness'>>(reply: T): T {
-  const { completeness } = reply;
-  if (completeness?.partial !== true) return reply;
-  const missingText = completeness.missing.map(describeMissing).join('; ');
-  return { ...reply, completeness: { ...completeness, missingText } };
 }

@@ -7,7 +7,7 @@ import {
   readWholeBlock,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
-import { Fault, hasFeature, isSystemHost } from '@ringwatch/kernel';
+import { Fault, isSystemHost } from '@ringwatch/kernel';
 import { isReadable } from '@ringwatch/replica';
 import type { SealedHistory, SealedStore, SharedHistory } from '@ringwatch/sealing';
 import { adoptBlocks } from '../hosting/adopt-blocks.ts';
@@ -62,14 +62,13 @@ export class BlockRestore {
   }
 
   placementOf(hostId: string): HostPlacement {
-    const { partitions, settings, control, sealed } = this.options;
+    const { partitions, settings, sealed } = this.options;
     // The embedded store uploads its blocks itself.
     const bucket = sealed === undefined ? settings.bucketOf(hostId) : undefined;
-    const hasBlocks = sealed !== undefined || bucket !== undefined;
     return {
       partition: partitions.partitionOf(hostId),
       keptMs: settings.keptMsOf(hostId),
-      acceptsBlocks: hasFeature(control.state.clusterVersion, 'historyBlocks') && hasBlocks,
+      acceptsBlocks: sealed !== undefined || bucket !== undefined,
       bucket,
     };
   }

@@ -1,6 +1,6 @@
 /** Serves the requests with which a restore returns deleted values to existing reports. */
 import type { DropRules } from '@ringwatch/ingest';
-import { Fault, hasFeature } from '@ringwatch/kernel';
+import { Fault } from '@ringwatch/kernel';
 import {
   Block,
   checkRecords,
@@ -39,10 +39,6 @@ export interface ReportingHost {
 export class ReportRefills {
   constructor(private readonly options: ReportRefillsOptions) {}
 
-  get isAllowed(): boolean {
-    return hasFeature(this.options.control.state.clusterVersion, 'reportRefill');
-  }
-
   /** Makes the stores apply host deletions now, for which a restore waits. The leader lists its hosts. */
   async prepare(partition: number): Promise<{ isLeader: boolean; hosts: ReportingHost[] }> {
     const { partitions, readIndex } = this.options;
@@ -62,14 +58,10 @@ export class ReportRefills {
 
   /**
    * @param bytes a report block of one host.
-   * @throws {Fault} `failed_precondition` / `old_cluster_version`, `invalid_argument`, or as `refillReports`.
+   * @throws {Fault} `invalid_argument`, or as `refillReports`.
    */
   async refill(partition: number, bytes: Buffer): Promise<{ values: number; hasDropped: boolean }> {
     const { partitions, settings, dropRules } = this.options;
-    if (!this.isAllowed) {
-      const detail = 'cannot restore deleted values in this cluster version; run ringwatch finalise';
-      throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
-    }
     const reports = decodeReports(bytes).sort((a, b) => a.timestamp - b.timestamp);
     const [hostId, otherHostId] = new Set(reports.map((report) => report.hostId));
     if (hostId === undefined || otherHostId !== undefined || partitions.partitionOf(hostId) !== partition) {

@@ -79,7 +79,6 @@ export class HistoryBench {
   }
 
   readonly state: HistoryMoverOptions['state'] = () => ({
-    clusterVersion: 7,
     copyBytesPerSecond: this.bytesPerSecond,
     copiesOf: () => this.copies,
     map: { epoch: 1, replicas: [[], this.assigned] },
@@ -144,7 +143,6 @@ export class BenchBroker {
         partitionCount: 2,
         guards: {
           isAllowed: () => true,
-          allowsMinutes: () => true,
           unflushedFrom: () => Infinity,
           knowsRoutes: () => true,
         },

@@ -7,7 +7,7 @@
  */
 import type { ControlState } from '@ringwatch/cluster';
 import type { HistoryPage, HistoryRequest } from '@ringwatch/contracts';
-import { Fault, hasFeature, wallMsOf, type Clock, type Logger } from '@ringwatch/kernel';
+import { Fault, wallMsOf, type Clock, type Logger } from '@ringwatch/kernel';
 import type { EmbeddedPartitions } from '@ringwatch/metrics-store';
 import type { SealedStore } from '@ringwatch/sealing';
 import type { PartitionHistory } from '../hosting/partition-history.ts';
@@ -26,7 +26,7 @@ export interface HistoryMoverOptions {
   readonly sealed?: SealedStore | undefined;
   /** This broker's member id. */
   readonly self: string;
-  readonly state: () => CopyPlacement & Pick<ControlState, 'clusterVersion' | 'copyBytesPerSecond'>;
+  readonly state: () => CopyPlacement & Pick<ControlState, 'copyBytesPerSecond'>;
   readonly call: HistoryCall;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -99,7 +99,7 @@ export class HistoryMover implements PartitionHistory {
     return this.options.store?.bytesOf(partition) ?? 0;
   }
 
-  /** The partitions whose history is not complete on this broker. Empty below cluster version 7. */
+  /** The partitions whose history is not complete on this broker. */
   get progress(): readonly MoveProgress[] {
     return this.#open.flatMap(([partition, replica]): MoveProgress[] => {
       if (this.#isComplete(partition, replica) || !this.#needsCopy(partition, replica)) return [];
@@ -147,8 +147,7 @@ export class HistoryMover implements PartitionHistory {
 
   /** The replicas that this class copies to. */
   get #open(): (readonly [number, MovedReplica])[] {
-    const { store, state } = this.options;
-    if (store === undefined || !hasFeature(state().clusterVersion, 'historyMoves')) return [];
+    if (this.options.store === undefined) return [];
     return Array.from(this.#replicas?.local ?? [], ([partition, { replica }]) => [partition, replica]);
   }
 

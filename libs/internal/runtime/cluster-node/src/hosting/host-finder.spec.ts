@@ -24,7 +24,6 @@ test('the hosts of local partitions are found once, although another store is un
   const stores = () => [unreachable, well] as never;
   const finder = new HostFinder({
     partitions: partitions as never,
-    writes: { acceptsSamples: true },
     stores,
     clock,
     logger: silentLogger,
@@ -68,7 +67,6 @@ test('the span of stored samples is restored, unless the log knows it or deleted
   const stores = () => [store] as never;
   const finder = new HostFinder({
     partitions: partitions as never,
-    writes: { acceptsSamples: true },
     stores,
     clock,
     logger: silentLogger,

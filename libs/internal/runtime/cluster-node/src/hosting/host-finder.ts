@@ -9,13 +9,11 @@ import { rollupStoreOf, type MetricsStore } from '@ringwatch/metrics-store';
 import type { PartitionState } from '@ringwatch/partition';
 import type { PartitionReplica } from '@ringwatch/replica';
 import type { SealedStore } from '@ringwatch/sealing';
-import type { WriteRouter } from '../routing/write-router.ts';
 import type { ReplicaSet } from './replica-set.ts';
 import { readSpan, type PagedStore } from './stored-span.ts';
 
 export interface HostFinderOptions {
   readonly partitions: Pick<ReplicaSet, 'local' | 'partitionOf' | 'replica'>;
-  readonly writes: Pick<WriteRouter, 'acceptsSamples'>;
   /** Returns the stores to search. */
   readonly stores: () => readonly MetricsStore[];
   /** The history blocks of the embedded store. */
@@ -123,7 +121,7 @@ export class HostFinder {
     await searchBlocks('reported', (hostId, lastMs) =>
       this.#find(hostId, lost, (replica) => readNewestReport(replica, hostId, lastMs)),
     );
-    if (!isPaged(store) || !this.#options.writes.acceptsSamples) return found.size;
+    if (!isPaged(store)) return found.size;
     const findSamples = (hostId: string): Promise<boolean> => this.#findSamples(hostId, store, lost);
     await search(store.pageHostIds.bind(store), findSamples);
     await searchBlocks('imported', findSamples);

@@ -2,10 +2,10 @@
 import {
   FULL_COPY_MEMBERS_MAX,
   initialGroupMembers,
+  SINCE_VERSION,
   type ControlState,
   type InitialCluster,
 } from '@ringwatch/cluster';
-import { hasFeature } from '@ringwatch/kernel';
 import { confStateOf, type ConfState, type NodeId } from '@ringwatch/raft';
 import { numberOf } from '../node-id.ts';
 import { holds } from './replica-reconciler.ts';
@@ -23,7 +23,7 @@ export function bootstrapMembers(
 ): ConfState | undefined {
   const { members, replicas } = founding;
   const voters = (replicas[partition] ?? []).map((id) => numberOf(founding, id));
-  const isOld = members.some(({ version }) => !hasFeature(version, 'partialPlacement'));
+  const isOld = members.some(({ version }) => version < SINCE_VERSION.copies);
   if (isOld || members.length <= FULL_COPY_MEMBERS_MAX) return initialGroupMembers(founding, self, voters);
   return voters.includes(self) ? confStateOf(voters) : undefined;
 }

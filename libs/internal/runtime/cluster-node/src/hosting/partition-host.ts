@@ -35,7 +35,6 @@ export interface PartitionHostOptions extends ReplicaSetOptions {
   readonly hostRetentionMs: number | undefined;
   readonly guardedClock?: ReplicaOptions['guardedClock'];
   readonly pastRetentionsOf?: ReplicaOptions['pastRetentionsOf'];
-  readonly allowsSampleRollups?: ReplicaOptions['allowsSampleRollups'];
   readonly target: (partition: number) => Target;
   /** Returns the target for any tier except the main one. Absent if there are no other tiers. */
   readonly otherTarget?: (partition: number, cluster: string) => Target;
@@ -202,7 +201,6 @@ export class PartitionHost implements ReplicaHost {
           hostRetentionMs,
           guardedClock: this.#options.guardedClock,
           pastRetentionsOf: this.#options.pastRetentionsOf,
-          allowsSampleRollups: this.#options.allowsSampleRollups,
         };
         const replica = new PartitionReplica(options, this.#options.nextStore?.(partition));
         this.#options.onReplica?.(partition, replica);

@@ -24,8 +24,8 @@ function loadOf(id: string, partitions: readonly number[], moves: BrokerLoad['mo
   };
 }
 
-test('readers share one collection, which omits old, failing and replaced brokers', async () => {
-  const state = clusterOf([member('a'), member('b'), member('c', 6), member('d'), member('e')]);
+test('readers share one collection, which omits failing and replaced brokers', async () => {
+  const state = clusterOf([member('a'), member('b'), member('d'), member('e')]);
   const asked: string[] = [];
   let nowMs = 0;
   const loads = new ClusterLoads({
@@ -86,20 +86,10 @@ test.each([
   expect(listMoves(state, [loadOf('d', [])]).at(-1)?.waitReason).toContain(reason);
 });
 
-test.each([
-  [7, 3],
-  [6, 4],
-])('a fourth broker of a cluster of version %i copies %i of 4 partitions', (version, copied) => {
-  const state = clusterOf(['a', 'b', 'c'].map((id) => member(id, version)));
+test('a fourth broker copies 3 of 4 partitions', () => {
+  const state = clusterOf(['a', 'b', 'c'].map((id) => member(id)));
   const plan = planOf(state, { kind: 'join', member: member('new') });
   const sized = sizePlan(plan, state, [loadOf('a', [0, 1, 2, 3]), loadOf('b', [0])], true);
-  expect(sized).toMatchObject({ bytes: copied * 1_110, unmeasured: [] });
-  expect(sizePlan(plan, state, [], true).unmeasured).toHaveLength(copied);
-});
-
-test('below version 7 a vote moves without data', () => {
-  const state = clusterOf(['a', 'b', 'c', 'd'].map((id) => member(id, 6)));
-  const plan = planOf(state, { kind: 'state', id: 'a', state: 'leaving' });
-  const { changes, bytes } = sizePlan(plan, state, [loadOf('a', [0, 1, 2, 3])], false);
-  expect([changes.length, bytes]).toEqual([4, 0]);
+  expect(sized).toMatchObject({ bytes: 3 * 1_110, unmeasured: [] });
+  expect(sizePlan(plan, state, [], true).unmeasured).toHaveLength(3);
 });

@@ -1,13 +1,13 @@
 /**
  * Collects the load and the move progress of all brokers, for the cluster status and for plans.
  *
- * 1. The result is advisory. A broker that does not respond in time, or runs an older release, is absent from
+ * 1. The result is advisory. A broker that does not respond in time is absent from
  *    it.
  * 2. Requests share one collection for {@link CACHE_MS}, so the number of viewers does not affect the peers.
  */
 import type { ClusterMember, ControlState } from '@ringwatch/cluster';
 import type { BrokerLoad, ClusterLoad } from '@ringwatch/contracts';
-import { hasFeature, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import { listMoves } from './partition-moves.ts';
 
 export interface ClusterLoadsOptions {
@@ -52,7 +52,7 @@ export class ClusterLoads {
     const { self, state, readPeer } = this.options;
     const reads = Array.from(state().members.values(), async (member): Promise<BrokerLoad[]> => {
       if (member.id === self) return [this.readOwn()];
-      if (member.state === 'down' || !hasFeature(member.version, 'loadReports')) return [];
+      if (member.state === 'down') return [];
       const load = await readPeer(member, PEER_TIMEOUT_MS);
       // A replacement may have taken over the member's address.
       return load.id === member.id ? [load] : [];

@@ -37,7 +37,7 @@ export interface LeaderBalancerOptions {
 interface Reading {
   readonly epoch: number;
   readonly atMs: number;
-  /** By partition, from its preferred leader. NaN if that broker is silent or runs an older release. */
+  /** By partition, from its preferred leader. NaN if that broker is silent. */
   readonly appliedBytes: readonly number[];
 }
 

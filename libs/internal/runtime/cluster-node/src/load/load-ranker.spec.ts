@@ -118,16 +118,15 @@ test('the ranking names each missing broker, except one that was replaced', asyn
     {},
     { member: { state: 'down', addresses: { http: 'h4' } } },
     { member: { state: 'down' } },
-    { member: { version: 9 } },
+    {},
     { isStalled: true },
   );
   const { warnings } = await ranker.rank(OPERATOR);
   expect(warnings.map((warning) => warning.split(',')[0])).toEqual([
     'broker b2 (h2) is down',
-    'broker b3 (h3) runs a release before 0.4.0',
     'broker b4 (h4) did not respond',
   ]);
-  expect(calls).toEqual(['4']);
+  expect(calls).toEqual(['3', '4']);
 });
 
 test('a scope shows its light hosts and their totals, and no client or broker', async () => {

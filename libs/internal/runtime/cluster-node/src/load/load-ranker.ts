@@ -17,7 +17,7 @@ import type {
   LoadRanking,
   LoadView,
 } from '@ringwatch/contracts/internal/load';
-import { hasFeature, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import { CANDIDATES_MAX } from './load-counter.ts';
 import { mergeRows, NO_ROWS, selectHeaviest, selectHeaviestRows } from './load-rows.ts';
 
@@ -110,7 +110,6 @@ export class LoadRanker {
     const missing = (cause: string): Response => ({ kind: 'missing', member, cause });
     if (member.id === self) return { kind: 'counted', member, counts: countOwn(request) };
     if (member.state === 'down') return missing('is down');
-    if (!hasFeature(member.version, 'loadRanking')) return missing('runs a release before 0.4.0');
     const counts = await countPeer(member, request, PEER_TIMEOUT_MS).catch(() => undefined);
     // A replacement may have taken over the member's address.
     return counts?.id === member.id ? { kind: 'counted', member, counts } : missing('did not respond');

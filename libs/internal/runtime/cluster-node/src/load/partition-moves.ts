@@ -1,7 +1,6 @@
 /** Combines the control state with the brokers' reports into the list of moves, and sizes a plan. */
 import { FULL_COPY_MEMBERS_MAX, type ClusterPlan, type ControlState } from '@ringwatch/cluster';
 import type { BrokerLoad, PartitionMove } from '@ringwatch/contracts';
-import { hasFeature } from '@ringwatch/kernel';
 import { MOVES_MAX } from '../hosting/replica-reconciler.ts';
 
 type MoveState = Pick<ControlState, 'map' | 'placements' | 'copiesOf' | 'arePaused' | 'copyBytesPerSecond'>;
@@ -70,7 +69,7 @@ export interface SizedPlan extends ClusterPlan {
 /** @param isJoin true if the plan adds a broker, which copies every partition below cluster version 7. */
 export function sizePlan(
   plan: ClusterPlan,
-  state: Pick<ControlState, 'clusterVersion' | 'members' | 'map' | 'copiesOf'>,
+  state: Pick<ControlState, 'members' | 'map' | 'copiesOf'>,
   brokers: readonly BrokerLoad[],
   isJoin: boolean,
 ): SizedPlan {
@@ -79,7 +78,6 @@ export function sizePlan(
   for (const { partition, logBytes, snapshotBytes, historyBytes } of brokers.flatMap((one) => one.replicas))
     sizes.set(partition, Math.max(sizes.get(partition) ?? 0, logBytes + snapshotBytes + historyBytes));
   const copies = state.map.replicas.map((_, partition) => {
-    if (!hasFeature(state.clusterVersion, 'partialPlacement')) return Number(isJoin);
     if (isJoin && state.members.size < FULL_COPY_MEMBERS_MAX) return 1;
     const added = plan.changes.find((change) => change.partition === partition)?.add ?? [];
     return added.filter((id) => state.copiesOf(partition).get(id) !== 'complete').length;

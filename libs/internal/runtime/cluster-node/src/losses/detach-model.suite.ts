@@ -73,7 +73,7 @@ export class DetachModel {
       settings: () => this.#settings,
     });
     const partitions = { replica: () => this.#bench.replica };
-    this.#storage = new FormerStorage({ partitions, clusterVersion: () => 10 });
+    this.#storage = new FormerStorage({ partitions });
   }
 
   async run(): Promise<void> {

@@ -10,7 +10,7 @@ const TO_NEXT = [{ hosts: '*', cluster: 'next' }];
 const TRIM_MS = 300_000;
 
 /** Starts a replica whose host `a` has one report in `main`, and none in the log. */
-async function open(clusterVersion = 10) {
+async function open() {
   const keepWatermark = vi.fn<() => boolean>(() => true);
   const main = Object.assign(new FakeTarget(), { keepWatermark });
   const mainRaw = new FakeTarget();
@@ -37,7 +37,6 @@ async function open(clusterVersion = 10) {
   const replica = bench.replica;
   const storage = new FormerStorage({
     partitions: { replica: () => replica },
-    clusterVersion: () => clusterVersion,
   });
   const detach = async () => {
     const [outcome] = await Promise.all([storage.detach(0), bench.clock.advance(100)]);
@@ -135,9 +134,4 @@ test('an entry that was checked against earlier routes detaches nothing', async 
   await route([]);
   await Promise.all([replica.writer.detachFormerRoutes(since), bench.clock.advance(100)]);
   expect(replica.state.routes.clusters).toEqual(['main', 'next']);
-});
-
-test('a cluster that is not finalised refuses to detach', async () => {
-  const { storage } = await open(9);
-  await expect(storage.detach(0)).rejects.toMatchObject({ reason: 'old_cluster_version' });
 });

@@ -5,14 +5,13 @@
  * 2. The destination first inherits the gaps of the former tier, and drops the summaries that lack its data.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { Fault, FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel';
+import { Fault } from '@ringwatch/kernel';
 import { clusterOf, type RoutePeriod } from '@ringwatch/partition';
 import { recordMovedHistory, sharesKeys, type PartitionReplica } from '@ringwatch/replica';
 import { hasHistory } from './stranded-history.ts';
 
 export interface FormerStorageOptions {
   readonly partitions: { replica(partition: number): PartitionReplica };
-  readonly clusterVersion: () => number;
 }
 
 /** A host with a former and its current history tier. */
@@ -37,10 +36,9 @@ export class FormerStorage {
 
   /**
    * It is idempotent. @returns the storage clusters that the partition's hosts have left.
-   * @throws {Fault} `failed_precondition` (`history_unmoved`, `old_cluster_version`), or `unavailable`.
+   * @throws {Fault} `failed_precondition` (`history_unmoved`), or `unavailable`.
    */
   async detach(partition: number): Promise<{ isLeader: boolean; clusters: string[] }> {
-    checkVersion(this.options.clusterVersion());
     const replica = this.options.partitions.replica(partition);
     if (!replica.isLeading) return { isLeader: false, clusters: [] };
     const { state, targets, writer, backfill } = replica;
@@ -123,14 +121,6 @@ async function dropSummaries(
   const windows: number[] = [];
   for (let window = first; window <= nowMs / 1_000; window += windowSeconds) windows.push(window);
   while (windows.length > 0) await summaries.invalidate(windows.splice(0, WINDOWS_PER_REQUEST));
-}
-
-function checkVersion(clusterVersion: number): void {
-  if (hasFeature(clusterVersion, 'detachedStorage')) return;
-  const detail =
-    `detaching a storage cluster needs cluster version ${FEATURE_VERSIONS.detachedStorage}; ` +
-    'upgrade all brokers and run ringwatch finalise';
-  throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
 }
 
 function unmovedFault({ hostId, from, to }: Rerouting): Fault {

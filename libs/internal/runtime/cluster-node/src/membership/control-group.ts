@@ -9,7 +9,7 @@ import {
   controlVotersOf,
   encodeControl,
   initialGroupMembers,
-  versionFor,
+  needsMigration,
   type AnyControlEntry,
   type ClusterMember,
   type ControlPort,
@@ -156,6 +156,8 @@ export class ControlGroup implements ControlPort {
     if (this.#options.membership.others.forgotten.aborted)
       return { state: 'failed', detail: 'this broker has left the cluster, and can be stopped' };
     if (this.leaving.aborted) return { state: 'failed', detail: 'this broker is leaving the cluster' };
+    if (needsMigration(this.state))
+      return { state: 'failed', detail: 'the cluster must migrate, which needs a majority of its brokers' };
     if (this.#failed !== undefined)
       return {
         state: 'degraded',
@@ -173,7 +175,6 @@ export class ControlGroup implements ControlPort {
 
   /** @throws {Fault} if the change is rejected; `deadline_exceeded` if the outcome is unknown. */
   readonly propose = async (entry: AnyControlEntry): Promise<void> => {
-    this.#checkVersion(entry);
     const { founding, nodeId, others, greeter } = this.#options.membership;
     const { lead } = this.#group;
     if (lead === nodeId) return this.proposeHere(entry);
@@ -194,18 +195,9 @@ export class ControlGroup implements ControlPort {
 
   /** As {@link propose}, but fails on a follower instead of forwarding the entry. */
   async proposeHere(entry: AnyControlEntry): Promise<void> {
-    this.#checkVersion(entry);
     const { index } = await this.#group.propose(encodeControl(entry, this.timeMs()));
     const refusal = this.#machine.refusalOf(index);
     if (refusal !== undefined) throw refusal;
-  }
-
-  /** Runs on both the proposer and the leader, because either may have the older state. */
-  #checkVersion(entry: AnyControlEntry): void {
-    const { clusterVersion } = this.state;
-    if (versionFor(entry) <= clusterVersion) return;
-    const detail = `this change needs a cluster version above ${clusterVersion}; run ringwatch finalise`;
-    throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
   }
 
   #roleChanged(isLeading: boolean): void {

@@ -29,6 +29,7 @@ const member = z.looseObject({
   zone: z.string().max(64),
   weight: z.number(),
   version: count,
+  holdsVersion: z.literal(true).optional(),
   isMigrating: z.boolean().optional(),
 }) satisfies z.ZodType<MemberProfile>;
 
@@ -156,7 +157,7 @@ const founding = z.looseObject({
 const greeting = z.looseObject({
   member,
   sees: ids,
-  options: z.looseObject({ expect: count, partitions: count, replicas: count.optional() }).optional(),
+  options: z.looseObject({ expect: count, partitions: count }).optional(),
   founding: founding.optional(),
   nodeId: count.optional(),
   yours: count.nullish(),

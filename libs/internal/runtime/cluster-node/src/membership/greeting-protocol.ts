@@ -15,13 +15,11 @@ export type FullStore = readonly [partition: number, storageCluster: string];
 export interface BrokerCondition {
   readonly seriesUsage: SeriesUsage;
   readonly losses: readonly FoundLoss[];
-  /** Absent up to release 0.3.0, like `fullStores`. */
-  readonly peerSilences?: PeerSilences;
-  readonly fullStores?: readonly FullStore[];
-  /** Absent up to release 0.4.0, like `isCold`. */
-  readonly delay?: Delay;
+  readonly peerSilences: PeerSilences;
+  readonly fullStores: readonly FullStore[];
+  readonly delay: Delay;
   /** True while the broker loads its head. */
-  readonly isCold?: boolean;
+  readonly isCold: boolean;
   /** Present while the broker has both an embedded store and the address of a Redis. */
   readonly redis?: RedisReport | undefined;
 }
@@ -37,13 +35,13 @@ export interface GreetingRequest {
   readonly silentMs?: Readonly<Record<string, number>>;
   /** The sender's embedded store has a gap up to this time, in Unix seconds. */
   readonly lacksUntil?: number | undefined;
-  /** Absent until the sender has opened its partitions, and up to release 0.2.0. */
+  /** Absent until the sender has opened its partitions. */
   readonly condition?: BrokerCondition | undefined;
   /** The generation of the sender's data directory: see rollback-guard.ts. */
   readonly generation?: number;
   /** True if the sender's data directory was rolled back. The sender is about to exit. */
   readonly isRolledBack?: boolean;
-  /** True once the sender serves requests. Absent up to release 0.2.0. */
+  /** True once the sender serves requests. */
   readonly hasStarted?: boolean;
 }
 

@@ -4,13 +4,14 @@
  * 1. A broker without peers forms its own cluster. Brokers with peers bootstrap one once all see each other,
  *    or by a write to Consul. A broker that finds an existing cluster joins it.
  * 2. The cluster id and node id are saved before the log is opened, and never change. The broker does not
- *    start if its peers belong to another cluster, if its cluster has removed it, or if its data
- *    directory was rolled back.
+ *    start if its peers belong to another cluster, if its cluster has removed it, if its data directory was
+ *    rolled back, or if a peer is outdated.
  *
  * Tested by membership.spec.ts.
  */
 import {
   Bootstrapper,
+  CLUSTER_VERSION_MIN,
   proposeInitialCluster,
   type InitialCluster,
   type BootstrapOptions,
@@ -18,7 +19,6 @@ import {
   type MemberProfile,
 } from '@ringwatch/cluster';
 import { numberOf } from '../node-id.ts';
-import { REPLICAS_MAX } from '@ringwatch/hash-ring';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { FormerCluster } from '@ringwatch/metrics-store';
 import type { NodeId } from '@ringwatch/raft';
@@ -27,6 +27,7 @@ import { openClusterFile, saveClusterFile, type ClusterFile } from './cluster-fi
 import type { ConsulDirectory } from './consul-directory.ts';
 import type { GreetingClient, GreetingHandler, GreetingRequest, Proposal } from './greeting-protocol.ts';
 import { OtherBrokers, type OtherBrokersOptions } from './other-brokers.ts';
+import { isOutdated, outdatedPeerFault } from './outdated-peer.ts';
 import { RollbackGuard } from './rollback-guard.ts';
 
 /** The control group's part in responding to other brokers. */
@@ -100,7 +101,8 @@ const OTHER_OPTIONS =
 /**
  * Resolves when this broker is a member. A single broker or an existing member does not wait.
  * @throws {Fault} as {@link openClusterFile}; `failed_precondition` if `--peers` names another cluster than
- *   the directory's, or if the cluster has removed this broker; `data_loss` if the directory was rolled back.
+ *   the directory's, if the cluster has removed this broker, or if a peer is outdated; `data_loss` if the
+ *   directory was rolled back.
  */
 export async function openMembership(options: MembershipOptions): Promise<Membership> {
   const { config, greeter, clock, directory } = options;
@@ -110,12 +112,9 @@ export async function openMembership(options: MembershipOptions): Promise<Member
   directory?.enter(member, bootstrapExpect !== undefined);
   const size = bootstrapExpect ?? peers.length + 1;
   const addresses = addressesFor(options, file);
-  const founder = new Bootstrapper(member, {
-    expect: size,
-    partitions,
-    replicas: Math.min(size, REPLICAS_MAX),
-    partialReplicas: 3,
-  });
+  // A new cluster starts at the lowest version of its bootstrap members.
+  const version = member.holdsVersion ? CLUSTER_VERSION_MIN : member.version;
+  const founder = new Bootstrapper({ ...member, version }, { expect: size, partitions });
   const own: { founded?: Greeting; others?: OtherBrokers; control?: Control; guard?: RollbackGuard } = {};
   const greet = (asker: GreetingRequest): Greeting => {
     if (own.founded === undefined) return founder.greeting;
@@ -195,6 +194,7 @@ async function greetMembers(
   const others = new OtherBrokers({ clusterId, self, greeter, peers, areCertified, guard, clock });
   const answers = await greeter.ask(others.asker, peers());
   if (file.founding !== undefined) checkOthers(answers.values(), founding);
+  checkVersions(answers.values().filter((answer) => answer?.founding?.clusterId === clusterId));
   others.answered(answers.values());
   if (!guard.isRolledBack) return { others, guard };
   await Promise.all([guard.close(), others.greetAll()]);
@@ -260,6 +260,7 @@ async function bootstrapInConsul(entering: Entering): Promise<InitialCluster> {
       const decided = await directory.founding();
       if (decided !== undefined) return decided;
       const answers = [...(await greeter.ask({ member }, addresses())).values()];
+      checkVersions(answers);
       const greetings = answers.filter((answer) => answer !== undefined);
       // Consul may have lost the record of a running cluster.
       const existing = greetings.find(({ founding }) => founding !== undefined)?.founding;
@@ -276,6 +277,7 @@ async function bootstrapInConsul(entering: Entering): Promise<InitialCluster> {
         ? `${OTHER_OPTIONS} (${theirs.join('; ')})`
         : `waiting for ${options.expect - greetings.length - 1} more brokers`;
     } catch (error) {
+      if (toFault(error).reason === 'outdated_peer') throw error;
       waitsFor = `waiting for Consul to discover the other brokers: ${toFault(error).detail}`;
     }
     if (clock.monotonicMs() - loggedMs >= LOG_EVERY_MS) {
@@ -298,6 +300,7 @@ async function bootstrapWithPeers({
   for (;;) {
     const answers = await greeter.ask({ member }, config.peers);
     if ([...answers.values()].some((one) => one?.member.id === member.id)) throw ownPeer();
+    checkVersions(answers.values());
     const founding = founder.heard(answers);
     if (founding !== undefined) return founding;
     if (clock.monotonicMs() - loggedMs >= LOG_EVERY_MS) {
@@ -324,6 +327,7 @@ async function join(
   let loggedMs = clock.monotonicMs();
   for (;;) {
     const answers = await greeter.ask({ member }, addresses());
+    checkVersions(answers.values());
     for (const [address, greeting] of answers) {
       if (greeting?.founding?.clusterId !== clusterId) continue;
       if (greeting.yours !== undefined) return greeting.yours;
@@ -353,6 +357,12 @@ function checkPartitions({ partitions: asked }: MembershipConfig, { partitions }
   const counts = `${asked}, but the cluster has ${partitions}`;
   const detail = `--partitions is ${counts}; omit the flag and RINGWATCH_PARTITIONS`;
   throw new Fault('failed_precondition', detail, { reason: 'other_partitions' });
+}
+
+/** @throws {Fault} if a responding peer is outdated. */
+function checkVersions(answers: Iterable<Greeting | undefined>): void {
+  for (const answer of answers)
+    if (answer !== undefined && isOutdated(answer.member)) throw outdatedPeerFault(answer.member);
 }
 
 /** @throws {Fault} if all responding peers are in another cluster, or this broker was removed. */

@@ -5,6 +5,7 @@
  * 1. The addresses that a member reports override those in the control group, because it may have moved.
  * 2. The control log assigns node ids. A member cannot claim another member's id.
  * 3. A removed member no longer receives the control log, so it learns of its removal from a greeting.
+ * 4. An outdated broker gets no Raft traffic, and its greetings are no heartbeats, so it counts as down.
  */
 import type {
   ClusterMember,
@@ -23,6 +24,7 @@ import type {
   GreetingRequest,
   TimeExchange,
 } from './greeting-protocol.ts';
+import { isOutdated } from './outdated-peer.ts';
 import type { RollbackGuard } from './rollback-guard.ts';
 
 export interface OtherBrokersOptions {
@@ -69,6 +71,7 @@ export class OtherBrokers {
   /** The node ids in the control log; undefined until that log is read. */
   #numbers: ReadonlySet<NodeId> | undefined;
   #onMoved: OnMoved = () => undefined;
+  readonly #outdatedListeners: ((member: MemberProfile) => void)[] = [];
   #ownGap: () => number | undefined;
   #ownCondition = (): BrokerCondition | undefined => undefined;
   #cancel = (): void => undefined;
@@ -87,6 +90,11 @@ export class OtherBrokers {
     this.#onMoved = onMoved;
     onMoved(this.raftAddresses);
     void this.#sendHeartbeats();
+  }
+
+  /** Calls `listener` for each greeting of an outdated member. */
+  onOutdated(listener: (member: MemberProfile) => void): void {
+    this.#outdatedListeners.push(listener);
   }
 
   /** This broker's heartbeat. */
@@ -209,7 +217,8 @@ export class OtherBrokers {
   get raftAddresses(): ReadonlyMap<NodeId, string> {
     const addressOf = ({ id, addresses }: MemberProfile): string =>
       this.options.areCertified === true ? `${nameIn(id)}@${addresses.raft}` : addresses.raft;
-    return new Map(Array.from(this.#others, ([node, { profile }]) => [node, addressOf(profile)]));
+    const current = this.#others.entries().filter(([, { profile }]) => !isOutdated(profile));
+    return new Map(current.map(([node, { profile }]) => [node, addressOf(profile)]));
   }
 
   /** Returns a node's `host:port`, or undefined if it is not known yet. */
@@ -255,6 +264,7 @@ export class OtherBrokers {
   asked(request: GreetingRequest): void {
     const { member, nodeId, silentMs = {}, lacksUntil, condition, generation = 0, isRolledBack } = request;
     if (nodeId === undefined) return;
+    if (isOutdated(member)) return this.#recordOutdated(nodeId, member);
     // Not a heartbeat: a supervisor that keeps restarting the broker must not keep it active.
     if (isRolledBack === true) return void this.#rolledBack.add(member.id);
     const highest = this.generationOf(member.id) ?? 0;
@@ -275,6 +285,10 @@ export class OtherBrokers {
     for (const answer of answers) {
       const { founding, nodeId, member, offsetMs, yours, yourGeneration } = answer ?? {};
       if (founding?.clusterId !== this.options.clusterId || nodeId === undefined) continue;
+      if (isOutdated(member as MemberProfile)) {
+        this.#recordOutdated(nodeId, member as MemberProfile);
+        continue;
+      }
       if (yours === 0) this.#forgotten.abort();
       this.options.guard.checkGeneration(yourGeneration);
       this.#recordHeartbeat(nodeId, member as MemberProfile, { offsetMs });
@@ -298,7 +312,17 @@ export class OtherBrokers {
     const heardMs = this.options.clock.monotonicMs();
     const unknown = { offsetMs: Number.NaN, lacksUntil: this.#unknownGap() };
     this.#others.set(node, { ...unknown, ...known, ...update, profile, heardMs });
-    if (known?.profile.addresses.raft !== profile.addresses.raft) this.#onMoved(this.raftAddresses);
+    const hasMoved = known?.profile.addresses.raft !== profile.addresses.raft;
+    if (hasMoved || known?.profile.version !== profile.version) this.#onMoved(this.raftAddresses);
+  }
+
+  #recordOutdated(node: NodeId, profile: MemberProfile): void {
+    const known = this.#others.get(node);
+    if (known?.profile.id === profile.id && !isOutdated(known.profile)) {
+      this.#others.set(node, { ...known, profile });
+      this.#onMoved(this.raftAddresses);
+    }
+    for (const listener of this.#outdatedListeners) listener(profile);
   }
 
   /** Milliseconds since the last heartbeat of each other member, by id. */

@@ -3,22 +3,22 @@
  *
  * 1. Groups that have a quorum are not touched. If all groups have one, there is nothing to recover.
  * 2. A removed broker is rejected if it comes back.
- * 3. From cluster version 7, one broker recovers the groups of all survivors. Before, each recovers its own.
+ * 3. One broker recovers the groups of all survivors.
  * 4. A partition without a surviving replica restarts empty only if the operator names it.
  * 5. Every step follows from the survivors' logs, so an interrupted recovery can be run again.
  */
 import type { ClusterMember } from '@ringwatch/cluster';
 import type { InspectGroupsReply, InspectGroupsRequest, RecoverGroupRequest } from '@ringwatch/contracts';
-import { Fault, hasFeature, sleep, toFault } from '@ringwatch/kernel';
+import { Fault, sleep, toFault } from '@ringwatch/kernel';
 import type { ThreadGroup } from '@ringwatch/raft-node';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import type { OtherBrokers } from '../membership/other-brokers.ts';
 import { callPeer } from '../routing/call-peer.ts';
 import type { PeerChannels } from '../routing/peer-channels.ts';
-import { forceQuorum, hasLostQuorum, type IsLost, type LocalNode } from './force-quorum.ts';
+import { forceQuorum, type IsLost, type LocalNode } from './force-quorum.ts';
 import { planGroups, type GroupRecovery, type Survivor } from './recovery-plan.ts';
-import { longerLogFault, recoverLocalPartitions, removeLostMembers } from './remove-members.ts';
+import { removeLostMembers } from './remove-members.ts';
 
 export interface RecoveryOptions extends LocalNode {
   readonly control: ControlGroup;
@@ -55,7 +55,7 @@ export class Recovery {
 
   /** Returns the groups without a quorum, and the last log position from which each would continue. */
   async plan(): Promise<RecoveryPlan> {
-    return this.#isCoordinated ? (await this.#survey()).plan : this.#localPlan();
+    return (await this.#survey()).plan;
   }
 
   /**
@@ -65,20 +65,9 @@ export class Recovery {
    *   missing in `restartEmpty`; `unavailable` if a group did not recover.
    */
   async perform(restartEmpty: readonly number[] = []): Promise<RecoveryPlan> {
-    const { control, partitions } = this.options;
-    const survey = this.#isCoordinated ? await this.#survey() : undefined;
-    const plan = survey?.plan ?? this.#localPlan();
+    const { plan, recoveries } = await this.#survey();
     checkPlan(plan, restartEmpty);
-    const isLost = this.#isAmong(plan.gone);
-    if (survey !== undefined) await this.#recoverAll(survey.recoveries, isLost);
-    else {
-      if (plan.isClusterStuck)
-        await forceQuorum(control.group, isLost, this.options).catch(() => {
-          throw longerLogFault('the control group');
-        });
-      await removeLostMembers(control, isLost, this.options);
-      await recoverLocalPartitions(partitions, isLost, this.options);
-    }
+    await this.#recoverAll(recoveries, this.#isAmong(plan.gone));
     return plan;
   }
 
@@ -118,27 +107,6 @@ export class Recovery {
     if ((await group.readIndex().catch(() => undefined)) !== undefined) return;
     await forceQuorum(group, (node) => node !== nodeId && !holders.includes(node), this.options);
     hosted?.replica.lostEnd();
-  }
-
-  get #isCoordinated(): boolean {
-    return hasFeature(this.options.control.state.clusterVersion, 'coordinatedRecovery');
-  }
-
-  #localPlan(): RecoveryPlan {
-    const { control, partitions } = this.options;
-    const gone = this.#gone();
-    const isLost = this.#isAmong(gone);
-    const isStuck = ({ members }: ThreadGroup): boolean => hasLostQuorum(members?.voters ?? [], isLost);
-    const groups = [control.group, ...Array.from(partitions.local.values(), ({ group }) => group)];
-    return {
-      gone,
-      isOpen: groups.some((group) => group.lead === 0 && !isStuck(group)),
-      isClusterStuck: isStuck(control.group),
-      partitions: [...partitions.local].flatMap(([partition, { group, replica }]) => {
-        const { appliedIndex: lastIndex, timeMs: lastMs } = replica.state;
-        return isStuck(group) ? [{ partition, term: group.term, lastIndex, lastMs }] : [];
-      }),
-    };
   }
 
   /** Plans from the logs of all members that are not lost. Nothing is planned while one does not respond. */

@@ -1,6 +1,5 @@
 /** Removes lost members from the control state, and the former members from a restored cluster. */
-import type { RecoveredCopy } from '@ringwatch/cluster';
-import { Fault, hasFeature } from '@ringwatch/kernel';
+import { migrateCluster, type RecoveredCopy } from '@ringwatch/cluster';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import { appliedMembers, forceQuorum, hasLostQuorum, type IsLost, type LocalNode } from './force-quorum.ts';
@@ -13,8 +12,10 @@ export async function removeLostMembers(
   control: ControlGroup,
   isLost: IsLost,
   { nodeId }: LocalNode,
-  copies: readonly RecoveredCopy[] = [],
+  copies: readonly RecoveredCopy[],
 ): Promise<void> {
+  // The `recover` entry needs a table of copies, which the oldest clusters lack.
+  await migrateCluster(control);
   const members = [...control.state.members.values()];
   const staying = members.filter((member) => !isLost(member.nodeId));
   const self = staying.find((member) => member.nodeId === nodeId);
@@ -22,37 +23,25 @@ export async function removeLostMembers(
   if (self !== undefined && staying.every(({ weight }) => weight === 0))
     await control.propose({ kind: 'weight', id: self.id, weight: 1 });
   const lost = members.filter((member) => isLost(member.nodeId));
-  if (hasFeature(control.state.clusterVersion, 'coordinatedRecovery'))
-    return control.propose({ kind: 'recover', lost: lost.map(({ id }) => id), copies });
-  // Start with the members that are marked down, because the cluster does not wait for them.
-  for (const { id } of lost.toSorted((a, b) => Number(b.state === 'down') - Number(a.state === 'down')))
-    await control.propose({ kind: 'state', id, state: 'leaving' });
+  await control.propose({ kind: 'recover', lost: lost.map(({ id }) => id), copies });
 }
 
 /**
- * Recovers the local partitions that have no quorum without the lost members.
- * @throws {Fault} `unavailable` if another surviving broker has a longer log and must run the recovery too.
+ * Recovers the partitions of a restored broker, which have no quorum without the former members.
+ * @throws {Fault} as {@link forceQuorum}.
  */
-export async function recoverLocalPartitions(
+export async function takeOverPartitions(
   partitions: Pick<ReplicaSet, 'local'>,
-  isLost: IsLost,
   local: LocalNode,
 ): Promise<void> {
-  const hosted = [...partitions.local];
-  const outcomes = await Promise.allSettled(
-    hosted.map(async ([, one]) => {
-      if (!hasLostQuorum((await appliedMembers(one.group, local.clock)).voters, isLost)) return;
-      await forceQuorum(one.group, isLost, local);
-      one.replica.lostEnd();
+  const isOther: IsLost = (node) => node !== local.nodeId;
+  await Promise.all(
+    partitions.local.values().map(async ({ group, replica }) => {
+      if (!hasLostQuorum((await appliedMembers(group, local.clock)).voters, isOther)) return;
+      await forceQuorum(group, isOther, local);
+      replica.lostEnd();
     }),
   );
-  const open = hosted.flatMap(([partition], i) => (outcomes[i]?.status === 'rejected' ? [partition] : []));
-  if (open.length > 0) throw longerLogFault(`partitions ${open.join(', ')}`);
-}
-
-export function longerLogFault(groups: string): Fault {
-  const detail = `run the recovery on the other surviving brokers too: they have longer logs for ${groups}`;
-  return new Fault('unavailable', detail, { reason: 'not_recovered' });
 }
 
 /**

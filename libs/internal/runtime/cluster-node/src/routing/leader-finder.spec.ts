@@ -1,6 +1,6 @@
 /** A seeded model test: one broker without replicas searches for a leader that keeps changing. */
 import type { ClusterMember } from '@ringwatch/cluster';
-import { Fault, FEATURE_VERSIONS } from '@ringwatch/kernel';
+import { Fault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { afterEach, expect, test, vi } from 'vitest';
 import { caseCount } from '../../../../../../tools/services/seeds.mjs';
@@ -38,7 +38,6 @@ class World {
     const members = new Map([SELF, ...OTHERS].map(memberOf));
     const state = () => ({
       members,
-      clusterVersion: FEATURE_VERSIONS.partialPlacement,
       placements: [{ replicas: this.recorded.map(String), term: 1 }],
       map: { epoch: 1, replicas: [this.voters.map(String)] },
     });

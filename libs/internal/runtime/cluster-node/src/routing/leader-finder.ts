@@ -8,7 +8,7 @@
  * 4. The search skips a node that timed out until that node responds to a probe, so a frozen broker delays
  *    only the requests that were in flight.
  */
-import { Fault, hasFeature, toFault, type Clock } from '@ringwatch/kernel';
+import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { PartitionDirectory, PartitionDirectoryOptions } from './partition-directory.ts';
 
@@ -84,8 +84,7 @@ export class LeaderFinder {
   /** Whether the local Raft group learns of every new leader. A removed replica does not. */
   #isInGroup(partition: number): boolean {
     const { state, nodeId, serves } = this.options;
-    const { clusterVersion, placements, members } = state();
-    if (!hasFeature(clusterVersion, 'partialPlacement')) return serves(partition);
+    const { placements, members } = state();
     const voters = placements[partition]?.replicas ?? [];
     return serves(partition) && voters.some((id) => members.get(id)?.nodeId === nodeId);
   }

@@ -5,7 +5,7 @@
  */
 import { Metadata } from '@grpc/grpc-js';
 import type { GetLeadershipReply, GetLeadersReply, MemberAddresses } from '@ringwatch/contracts';
-import { hasFeature, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import type { PartitionDirectory, PartitionDirectoryOptions } from './partition-directory.ts';
 import type { PeerChannels } from './peer-channels.ts';
 
@@ -37,11 +37,11 @@ export class LeaderPoller {
     this.#cancel();
   }
 
-  /** Returns the map for clients. It has no leaders on a single broker, or before cluster version 7. */
+  /** Returns the map for clients. It has no leaders on a single broker. */
   leaders(): GetLeadersReply {
     const { clusterId, directory, state } = this.options;
-    const { clusterVersion, members, placements } = state();
-    const hasMap = members.size > 1 && hasFeature(clusterVersion, 'partialPlacement');
+    const { members, placements } = state();
+    const hasMap = members.size > 1;
     const addresses: string[] = [];
     const leaders = (hasMap ? placements : []).map((_, partition) => {
       const address = directory.leaderOf(partition)?.address;
@@ -58,8 +58,7 @@ export class LeaderPoller {
   }
 
   get #isPartial(): boolean {
-    const { clusterVersion, members, placements } = this.options.state();
-    if (!hasFeature(clusterVersion, 'partialPlacement')) return false;
+    const { members, placements } = this.options.state();
     return members.size > 3 && placements.some(({ replicas }) => replicas.length < members.size);
   }
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { PartitionDirectory } from './partition-directory.ts';
 
 test('the replicas of a partition end with the non-voters whose copies are still needed', () => {
-  const { members, map, clusterVersion } = foundedState(['a', 'b', 'c', 'd', 'e', 'f']);
+  const { members, map } = foundedState(['a', 'b', 'c', 'd', 'e', 'f']);
   const states = { d: 'unverified', a: 'unverified', b: 'unverified', c: 'copying', e: 'complete' };
   const copies = {
     of: () => new Map(Object.entries(states)),
@@ -13,7 +13,7 @@ test('the replicas of a partition end with the non-voters whose copies are still
   const placements = [{ replicas: ['a', 'b'], term: 1 }];
   const directory = new PartitionDirectory({
     nodeId: members.get('f')?.nodeId ?? 0,
-    state: () => ({ members, map, clusterVersion, placements, copies }),
+    state: () => ({ members, map, placements, copies }),
     addressOf: () => undefined,
     localLeaderOf: () => members.get('b')?.nodeId ?? 0,
     serves: () => false,

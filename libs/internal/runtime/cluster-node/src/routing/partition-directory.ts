@@ -18,7 +18,7 @@ export interface ReplicaLocation {
 
 /** This broker's knowledge of the cluster. */
 export interface ClusterLocator {
-  readonly state: () => Pick<ControlState, 'members' | 'placements' | 'map' | 'clusterVersion'> &
+  readonly state: () => Pick<ControlState, 'members' | 'placements' | 'map'> &
     Partial<Pick<ControlState, 'copies'>>;
   /** Returns the gRPC address from a node's latest heartbeat, which overrides the control state. */
   readonly addressOf: (node: NodeId) => string | undefined;
@@ -34,15 +34,11 @@ export interface PartitionDirectoryOptions extends ClusterLocator {
   readonly serves: (partition: number) => boolean;
 }
 
-interface Leadership {
-  readonly term: number;
-  readonly appliedIndex: number;
-}
-
 export class PartitionDirectory {
   /** The last node that was seen or reported to lead each partition. */
   readonly #hints = new Map<number, NodeId>();
-  readonly #reported = new Map<number, Leadership>();
+  /** The latest term in which a node has claimed to lead each partition. */
+  readonly #terms = new Map<number, number>();
 
   constructor(private readonly options: PartitionDirectoryOptions) {}
 
@@ -92,18 +88,10 @@ export class PartitionDirectory {
   }
 
   /** Records a node's own claim to lead a partition, unless a leader of a later term has reported. */
-  recordLeadership(
-    node: NodeId,
-    { partition, term, appliedIndex }: Leadership & { partition: number },
-  ): void {
-    if (term < (this.#reported.get(partition)?.term ?? 0)) return;
-    this.#reported.set(partition, { term, appliedIndex });
+  recordLeadership(node: NodeId, { partition, term }: { partition: number; term: number }): void {
+    if (term < (this.#terms.get(partition) ?? 0)) return;
+    this.#terms.set(partition, term);
     this.recordLeader(partition, node);
-  }
-
-  /** Returns the applied index that a partition's leader last reported, or 0. */
-  reportedIndexOf(partition: number): number {
-    return this.#reported.get(partition)?.appliedIndex ?? 0;
   }
 
   /** Drops the hint for a partition if it names `node`. */

@@ -2,7 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { SETTINGS_KEY } from '@ringwatch/config-store';
 import type { ForwardRetentionReply, ForwardRetentionRequest } from '@ringwatch/contracts';
-import { Fault, FEATURE_VERSIONS, hasFeature, Semaphore, toFault, type Clock } from '@ringwatch/kernel';
+import { Fault, Semaphore, toFault, type Clock } from '@ringwatch/kernel';
 import {
   controlEntry,
   type RetentionEntry,
@@ -126,12 +126,6 @@ export class RetentionAdmin {
   async #confirmRules(digest?: string): Promise<RetentionRules> {
     const { control, settings } = this.options;
     await control.group.readIndex();
-    if (!hasFeature(control.state.clusterVersion, 'appliedRetention')) {
-      const detail =
-        `applying a retention needs cluster version ${FEATURE_VERSIONS.appliedRetention}; ` +
-        'upgrade all brokers and run ringwatch finalise';
-      throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
-    }
     checkRetentionSettings(settings.inForce);
     const rules = settings.retentionRules;
     if (digest === undefined || digest === digestRules(rules)) return rules;

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { ControlState } from '@ringwatch/cluster';
 import type { CleanTombstonesReply, DeleteSeriesReply, DeleteSeriesRequest } from '@ringwatch/contracts';
-import { Fault, FEATURE_VERSIONS, hasFeature, toFault } from '@ringwatch/kernel';
+import { Fault, toFault } from '@ringwatch/kernel';
 import { SERIES_DELETIONS_MAX, type DeletedSeries, type DeleteSeries } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import type { SealedStore } from '@ringwatch/sealing';
@@ -24,7 +24,7 @@ export interface SeriesAdminOptions {
   readonly writes: Pick<WriteRouter, 'deleteSeries'>;
   readonly partitions: Pick<LocalPartitions, 'local'>;
   readonly sealed: Pick<SealedStore, 'rewriteDeleted'> | undefined;
-  readonly state: () => Pick<ControlState, 'clusterVersion' | 'members'>;
+  readonly state: () => Pick<ControlState, 'members'>;
   readonly nodeId: NodeId;
   readonly channels: Pick<PeerChannels, 'clientOf'>;
 }
@@ -39,11 +39,10 @@ export class SeriesAdmin {
   /**
    * Resolves when every partition hides the series. Partitions commit independently, so after a fault some of
    * them may have deleted the series. A retry is idempotent.
-   * @throws {Fault} `unavailable` / `old_cluster_version`, or as the plan and the partitions' leaders.
+   * @throws {Fault} as the plan and the partitions' leaders.
    */
   async delete(request: DeleteSeriesRequest, signal: AbortSignal): Promise<DeleteSeriesReply> {
     const { plan, writes } = this.options;
-    this.#checkVersion();
     const { summary, startMs, endMs, partitions } = await plan(request, signal);
     if (request.isPreview) return summary;
     const common = {
@@ -72,7 +71,6 @@ export class SeriesAdmin {
   /** Hastens the rewrites at all brokers. @throws {Fault} if a broker does not respond. */
   async clean(): Promise<CleanTombstonesReply> {
     const { state, nodeId, channels } = this.options;
-    this.#checkVersion();
     const others = [...state().members.values()].filter((member) => member.nodeId !== nodeId);
     const replies = await Promise.all(
       others.map(({ addresses }) =>
@@ -98,14 +96,6 @@ export class SeriesAdmin {
   get pendingPartitions(): number {
     return [...this.options.partitions.local.values()].filter(({ replica }) => replica.flush.isDeletingSeries)
       .length;
-  }
-
-  #checkVersion(): void {
-    if (hasFeature(this.options.state().clusterVersion, 'seriesDeletion')) return;
-    const detail =
-      `deleting series needs cluster version ${FEATURE_VERSIONS.seriesDeletion}; ` +
-      'upgrade all brokers and run ringwatch finalise';
-    throw new Fault('unavailable', detail, { reason: 'old_cluster_version' });
   }
 }
 

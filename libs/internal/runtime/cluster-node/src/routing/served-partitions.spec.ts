@@ -1,4 +1,3 @@
-import { FEATURE_VERSIONS } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import type { ReadIndex } from '../hosting/read-index.ts';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
@@ -17,8 +16,7 @@ test('a replica without a leader delays one read per term, and every read names 
   const readIndex = {
     catchUp: async () => (waits++, hosted.leader === 0 ? gaps : []),
   } as unknown as ReadIndex;
-  const state = { clusterVersion: FEATURE_VERSIONS.routedReads };
-  const served = new ServedPartitions(partitions, readIndex, () => state, Number);
+  const served = new ServedPartitions(partitions, readIndex, Number);
   expect([await served.catchUp(0), await served.catchUp(0), waits]).toEqual([gaps, gaps, 1]);
   hosted.group.term++;
   expect([await served.catchUp(0), waits]).toEqual([gaps, 2]);

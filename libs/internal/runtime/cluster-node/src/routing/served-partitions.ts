@@ -1,6 +1,4 @@
 /** Presents a broker's partitions to its read path. */
-import type { ControlState } from '@ringwatch/cluster';
-import { hasFeature } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { Missing, ReplicaReader } from '@ringwatch/replica';
 import type { HostedPartition } from '../hosting/hosted-partition.ts';
@@ -14,7 +12,6 @@ export class ServedPartitions {
   constructor(
     private readonly partitions: Pick<ReplicaSet, 'count' | 'local' | 'failed' | 'serves' | 'replica'>,
     private readonly readIndex: ReadIndex,
-    private readonly state: () => Pick<ControlState, 'clusterVersion'>,
     private readonly historyBytes: (partition: number) => number,
   ) {}
 
@@ -76,12 +73,11 @@ export class ServedPartitions {
   }
 
   /**
-   * Before partial placement, peers may lack the rpcs for routed reads. A stopped partition counts, so that
-   * a broker with all partitions reports the cause of the stop; a routed read refuses it.
+   * A stopped partition counts, so that a broker with all partitions reports the cause of the stop. A routed
+   * read refuses it.
    */
   #isReadHere(partition: number): boolean {
     const { partitions } = this;
-    if (!hasFeature(this.state().clusterVersion, 'routedReads')) return true;
     return partitions.serves(partition) || partitions.failed.has(partition);
   }
 }

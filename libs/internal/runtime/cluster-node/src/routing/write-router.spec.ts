@@ -6,7 +6,7 @@ import {
   type handleUnaryCall,
   type ServerDuplexStream,
 } from '@grpc/grpc-js';
-import { ControlState } from '@ringwatch/cluster';
+import { CLUSTER_VERSION, ControlState } from '@ringwatch/cluster';
 import {
   PeerServiceService,
   type DeleteHostRequest,
@@ -16,7 +16,7 @@ import {
   type PartOutcome,
 } from '@ringwatch/contracts';
 import { LeaderCheck } from '@ringwatch/ingest';
-import { Fault, FEATURE_VERSIONS, hasFeature, silentLogger, toFault } from '@ringwatch/kernel';
+import { Fault, silentLogger, toFault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Block, encodeBlock, packValues, schemaOf, SchemaTable, type Selection } from '@ringwatch/metrics';
@@ -70,13 +70,19 @@ class Cluster {
   readonly #addresses = new Map<number, string>();
   readonly #routings = new Map<number, Routing>();
 
-  static async start(version: number = FEATURE_VERSIONS.partialPlacement): Promise<Cluster> {
+  static async start(): Promise<Cluster> {
     const cluster = new Cluster();
     const addresses = { cluster: '', raft: '', grpc: '', http: '' };
-    const members = NODES.map((node) => ({ id: `n${node}`, addresses, zone: '', weight: 1, version }));
+    const members = NODES.map((node) => ({
+      id: `n${node}`,
+      addresses,
+      zone: '',
+      weight: 1,
+      version: CLUSTER_VERSION,
+    }));
     const replicas = [['n2', 'n3', 'n4']];
     const state = ControlState.founded({ clusterId: 'c', partitions: 1, members, replicas });
-    for (const node of NODES) await cluster.#start(node, state, !hasFeature(version, 'partialPlacement'));
+    for (const node of NODES) await cluster.#start(node, state);
     return cluster;
   }
 
@@ -86,7 +92,7 @@ class Cluster {
 
   addressOf = (node: number): string | undefined => this.#addresses.get(node);
 
-  async #start(nodeId: number, state: ControlState, isOld: boolean): Promise<void> {
+  async #start(nodeId: number, state: ControlState): Promise<void> {
     const { clock, addressOf } = this;
     const credentials = ChannelCredentials.createInsecure();
     const [peers, channels] = [new Peers({ clock, addressOf, credentials }), new PeerChannels(credentials)];
@@ -120,7 +126,7 @@ class Cluster {
     };
     const options = { routing: { peers, channels, addressOf, state: () => state }, nodeId, clock };
     this.#routings.set(nodeId, createRouting(partitions, options));
-    const server = await this.#serve(nodeId, isOld);
+    const server = await this.#serve(nodeId);
     closers.push(() => [
       this.node(nodeId).poller.stop(),
       peers.close(),
@@ -129,7 +135,7 @@ class Cluster {
     ]);
   }
 
-  async #serve(node: number, isOld: boolean): Promise<Server> {
+  async #serve(node: number): Promise<Server> {
     const { local } = this.node(node).writes;
     const unary =
       <Q>(handle: (request: Q) => unknown): handleUnaryCall<Q, unknown> =>
@@ -152,13 +158,11 @@ class Cluster {
         });
       },
       deleteHost: unary(({ hostId }: DeleteHostRequest) => local.deleteHost(hostId, '')),
-      ...(!isOld && {
-        forwardSamples: unary((request: ForwardSamplesRequest) => local.storeForwardedSamples(request)),
-        forwardRetirement: unary((request: RetireHost) => local.retireHost(request).then(() => ({}))),
-        getLeadership: unary(() => local.leadership()),
-        describeHost: unary(({ hostId, topic }: DescribeHostRequest) => {
-          return { json: JSON.stringify(local.describeHost(hostId, topic)) };
-        }),
+      forwardSamples: unary((request: ForwardSamplesRequest) => local.storeForwardedSamples(request)),
+      forwardRetirement: unary((request: RetireHost) => local.retireHost(request).then(() => ({}))),
+      getLeadership: unary(() => local.leadership()),
+      describeHost: unary(({ hostId, topic }: DescribeHostRequest) => {
+        return { json: JSON.stringify(local.describeHost(hostId, topic)) };
       }),
     });
     const port = await new Promise<number>((resolve) => {
@@ -253,26 +257,16 @@ test('a host is described and deleted through a broker without a replica', async
   await expect(writes.deleteHost('a', '')).rejects.toMatchObject({ code: 'not_found' });
 });
 
-test('below cluster version 7 a follower sends to its leader, and needs no new rpc', async () => {
-  const cluster = await Cluster.start(6);
-  cluster.leader = 4;
-  expect(await cluster.write('a', 3)).toEqual([4]);
-  const refused = cluster.node(3).writes.describeHost('a', 'refused');
-  await expect(refused).rejects.toMatchObject({ code: 'failed_precondition', reason: 'not_leader' });
-  expect(cluster.node(3).poller.leaders()).toEqual({ clusterId: 'c', addresses: [], leaders: [] });
-});
-
-test('a broker learns the leader and the applied index of a partition that it never writes to', async () => {
+test('a broker learns the leader of a partition that it never writes to', async () => {
   const cluster = await Cluster.start();
   cluster.leader = 4;
   await cluster.write('a', 4);
-  const { poller, writes } = cluster.node(1);
+  const { poller } = cluster.node(1);
   poller.start();
   const leaders = async () => cluster.clock.advance(2_000).then(() => poller.leaders());
   await expect
     .poll(leaders, SOON)
     .toEqual({ clusterId: 'c', addresses: [cluster.addressOf(4)], leaders: [1] });
-  expect(writes.appliedIndexOf(0)).toBeGreaterThan(0);
 });
 
 test('samples follow a redirect to the leader, which returns unknown hosts on request', async () => {
@@ -291,7 +285,7 @@ test('samples follow a redirect to the leader, which returns unknown hosts on re
 });
 
 test('a retirement reaches the leader, and a sender cannot retire a scraped host', async () => {
-  const cluster = await Cluster.start(FEATURE_VERSIONS.retiredHosts);
+  const cluster = await Cluster.start();
   cluster.leader = 4;
   await cluster.write('a');
   const request = { hostId: 'a', by: 'agent', stoppedMs: Date.now() };
@@ -303,13 +297,4 @@ test('a retirement reaches the leader, and a sender cannot retire a scraped host
   await expect(cluster.node(4).writes.retireHost({ ...request, hostId: 'scraped' })).rejects.toMatchObject({
     code: 'permission_denied',
   });
-});
-
-test('no retirement is logged before the cluster is finalised', async () => {
-  const cluster = await Cluster.start(FEATURE_VERSIONS.retiredHosts - 1);
-  await cluster.write('a');
-  await expect(cluster.node(2).writes.retireHost({ hostId: 'a', by: 'ops' })).rejects.toThrow(
-    'ringwatch finalise',
-  );
-  expect(cluster.replica.state.hosts.get('a')?.retirement).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 /** Sends writes and host administration to the leaders of their partitions: this broker, or any other. */
-import { Fault, FEATURE_VERSIONS, hasFeature, toFault } from '@ringwatch/kernel';
+import { Fault, toFault } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
 import type { DeleteSeries, PartitionState, RetireHost } from '@ringwatch/partition';
 import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
@@ -40,21 +40,15 @@ export class WriteRouter {
     this.#finder = new LeaderFinder({ ...options, probe: (node) => options.peers.probe(node) });
   }
 
-  /** Returns the local replica's state if admission checks may use it. Older leaders run no checks. */
+  /** Returns the local replica's state if admission checks may use it. */
   stateOf(partition: number): PartitionState | undefined {
-    const { partitions, state } = this.options;
-    const isUsable = partitions.serves(partition) || !hasFeature(state().clusterVersion, 'leaderChecks');
-    return isUsable ? partitions.local.get(partition)?.replica.state : undefined;
+    const { partitions } = this.options;
+    return partitions.serves(partition) ? partitions.local.get(partition)?.replica.state : undefined;
   }
 
   leads(partition: number): boolean {
     const { partitions, nodeId } = this.options;
     return partitions.local.get(partition)?.leader === nodeId;
-  }
-
-  /** Returns the local replica's applied index, or else the last one that the leader reported. */
-  appliedIndexOf(partition: number): number {
-    return this.stateOf(partition)?.appliedIndex ?? this.options.directory.reportedIndexOf(partition);
   }
 
   /**
@@ -69,21 +63,6 @@ export class WriteRouter {
         ? this.local.submit(partition, selection, checks)
         : peers.forward(node, partition, selection, checks),
     );
-  }
-
-  /** Whether every broker of the cluster can read samples in the log. */
-  get acceptsSamples(): boolean {
-    return hasFeature(this.options.state().clusterVersion, 'samples');
-  }
-
-  /** Whether every broker of the cluster can query and restore series with long keys and host ids. */
-  get acceptsLongSeries(): boolean {
-    return hasFeature(this.options.state().clusterVersion, 'longSeries');
-  }
-
-  /** Whether every broker of the cluster joins the parts of native histograms. */
-  get acceptsHistograms(): boolean {
-    return hasFeature(this.options.state().clusterVersion, 'histograms');
   }
 
   /** As {@link submit}, for samples. */
@@ -123,13 +102,7 @@ export class WriteRouter {
 
   /** Retires a host through its partition's leader. @throws {Fault} as {@link LeaderFinder.run}. */
   async retireHost(request: RetireHost): Promise<void> {
-    const { nodeId, partitions, peers, state } = this.options;
-    if (!hasFeature(state().clusterVersion, 'retiredHosts')) {
-      const detail =
-        `retiring a host needs cluster version ${FEATURE_VERSIONS.retiredHosts}; ` +
-        'upgrade all brokers and run ringwatch finalise';
-      throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
-    }
+    const { nodeId, partitions, peers } = this.options;
     await this.#finder.run(partitions.partitionOf(request.hostId), (node) =>
       node === nodeId ? this.local.retireHost(request) : peers.retireHost(node, request),
     );
@@ -152,7 +125,7 @@ export class WriteRouter {
 
   /**
    * Describes a host from the local replica, or else from the leader.
-   * @throws {Fault} `failed_precondition` if the leader is an older release, or as {@link LeaderFinder.run}.
+   * @throws {Fault} as {@link LeaderFinder.run}.
    */
   async describeHost<T extends keyof HostDescriptions>(
     hostId: string,
@@ -162,15 +135,8 @@ export class WriteRouter {
     const partition = partitions.partitionOf(hostId);
     const describe = async (node: number): Promise<unknown> =>
       node === nodeId ? this.local.describeHost(hostId, topic) : peers.describeHost(node, hostId, topic);
-    try {
-      const isLocal = this.local.canDescribe(partition, topic);
-      return (await (isLocal
-        ? describe(nodeId)
-        : this.#finder.run(partition, describe))) as HostDescriptions[T];
-    } catch (error) {
-      if (toFault(error).code !== 'unimplemented') throw error;
-      const detail = `cannot describe the host: query the leader of partition ${partition} directly`;
-      throw new Fault('failed_precondition', detail, { reason: 'not_leader' });
-    }
+    const isLocal = this.local.canDescribe(partition, topic);
+    const description = await (isLocal ? describe(nodeId) : this.#finder.run(partition, describe));
+    return description as HostDescriptions[T];
   }
 }

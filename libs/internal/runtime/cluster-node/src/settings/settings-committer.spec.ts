@@ -3,7 +3,7 @@ import { ConfigReader, ConfigWriter, MemoryCopy, SourceOfTruth } from '@ringwatc
 import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { SettingsCommitter } from './settings-committer.ts';
 import { SettingsHolder } from './settings-holder.ts';
 
@@ -17,9 +17,9 @@ class Control {
   readonly state: ControlState;
   leader: SettingsHolder | undefined;
 
-  constructor(clusterVersion = 7) {
+  constructor() {
     const founded = ControlState.founded({ clusterId: 'c', partitions: 1, members: [], replicas: [[]] });
-    this.state = new ControlState({ ...founded.snapshot(), clusterVersion });
+    this.state = founded;
   }
 
   async start(sources: ConstructorParameters<typeof ConfigReader>[0]): Promise<SettingsHolder> {
@@ -93,19 +93,6 @@ test('a change that a follower has read waits for its commit', async () => {
   expect(daysOf(await control.start({ kv }))).toBe(40);
   control.leader = broker;
   await expect.poll(() => daysOf(broker), PATIENCE).toBe(40);
-});
-
-test('below version 7 nothing is committed, and finalising commits the settings in force', async () => {
-  const [control, { kv, writer }] = [new Control(6), await openConsul()];
-  const broker = (control.leader = await control.start({ kv }));
-  await keep(writer, 30);
-  await expect.poll(() => daysOf(broker), PATIENCE).toBe(30);
-  const onChange = vi.fn<() => void>();
-  broker.onChange(onChange);
-  await control.append({ kind: 'version', version: 7 });
-  await expect.poll(() => broker.inForce.position, PATIENCE).toBe(2);
-  expect(control.entries.map(({ kind }) => kind)).toEqual(['version', 'settings']);
-  expect(onChange).not.toHaveBeenCalled();
 });
 
 test('a rebuilt Consul takes effect with lower versions, and its missing documents stay', async () => {

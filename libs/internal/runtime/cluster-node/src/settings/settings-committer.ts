@@ -5,7 +5,7 @@
 import { SettingsTable, type ControlEntry } from '@ringwatch/cluster';
 import { abbreviateList, type Family, type SourceOfTruth } from '@ringwatch/config-store';
 import { familyOfId, Wakeup, type AuthorityState } from '@ringwatch/config-store/internal';
-import { alignedDelayMs, hasFeature, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { alignedDelayMs, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { changesOf, differs, type SettingsSources } from './settings-changes.ts';
 import {
   byId,
@@ -115,8 +115,8 @@ export class SettingsCommitter {
 
   async #commit(signal: AbortSignal): Promise<void> {
     const { control, documents, clock, logger } = this.#options;
-    const { clusterId, clusterVersion, settings } = control.state;
-    const isLeading = control.leaderTerm !== undefined && hasFeature(clusterVersion, 'committedSettings');
+    const { clusterId, settings } = control.state;
+    const isLeading = control.leaderTerm !== undefined;
     if (!isLeading) this.#fault = undefined;
     if (!isLeading || clock.monotonicMs() < this.#retryAtMs) return;
     this.#fault = undefined;

@@ -28,7 +28,7 @@ export type DocumentsById = ReadonlyMap<string, SettingsDocument>;
 
 /** The part of the control group that holds the settings. */
 export interface SettingsLog {
-  readonly state: Pick<ControlState, 'clusterId' | 'clusterVersion' | 'settings'>;
+  readonly state: Pick<ControlState, 'clusterId' | 'settings'>;
   /** Calls `listener` after entries or a snapshot have been applied. */
   onChange(listener: () => void): unknown;
 }

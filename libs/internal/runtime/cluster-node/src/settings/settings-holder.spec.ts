@@ -55,22 +55,16 @@ test("the embedded store accepts the history that a route's longer retention kee
 
 test('routes set the rounding of values, for the embedded store too', async () => {
   const writer = new ConfigWriter({ authority: new SourceOfTruth(kv), copy: new MemoryCopy() });
-  const [route, all] = [
-    { hosts: 'db-*', storageCluster: 'second' },
-    { isPacked: true, isRounding: true },
-  ];
+  const route = { hosts: 'db-*', storageCluster: 'second' };
   await writer.put('storage-clusters', 'second', { mode: 'standalone', addresses: ['10.0.0.1:6379'] });
   await writer.put('routes', 'databases', route);
-  await expect.poll(() => settings.routing(all).routes).toEqual([{ hosts: 'db-*', cluster: 'second' }]);
-  expect(settings.localRouting(true)).toBeUndefined();
+  await expect.poll(() => settings.routing().routes).toEqual([{ hosts: 'db-*', cluster: 'second' }]);
+  expect(settings.localRouting()).toBeUndefined();
   await writer.put('routes', 'databases', { ...route, digits: 6 });
   await expect
-    .poll(() => settings.localRouting(true)?.routes)
+    .poll(() => settings.localRouting()?.routes)
     .toEqual([{ hosts: 'db-*', cluster: 'main', digits: 6 }]);
-  expect(settings.routing(all).routes).toEqual([{ hosts: 'db-*', cluster: 'second', digits: 6 }]);
-  // Brokers of an earlier release do not support `digits`.
-  const { routes } = settings.routing({ ...all, isRounding: false });
-  expect(routes).toEqual([{ hosts: 'db-*', cluster: 'second' }]);
+  expect(settings.routing().routes).toEqual([{ hosts: 'db-*', cluster: 'second', digits: 6 }]);
 });
 
 test('readiness names an unreadable document, and the last valid settings stay in force', async () => {

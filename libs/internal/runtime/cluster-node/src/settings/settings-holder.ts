@@ -2,7 +2,7 @@
  * The run-time settings: the settings document in force, merged over the defaults. Callers read the
  * current value on each use, so a change applies from the next request.
  */
-import type { InitialCluster } from '@ringwatch/cluster';
+import { SINCE_VERSION, type InitialCluster } from '@ringwatch/cluster';
 import {
   compareVersions,
   formatVersion,
@@ -16,7 +16,7 @@ import {
   type StorageCluster,
 } from '@ringwatch/config-store';
 import { DEFAULT_LAYOUT, withDefaultSettings } from '@ringwatch/config-store/internal';
-import { compileGlob, hasFeature } from '@ringwatch/kernel';
+import { compileGlob } from '@ringwatch/kernel';
 import { LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type RetentionRules, type StorageRouting } from '@ringwatch/partition';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
@@ -40,12 +40,6 @@ export interface DescribedSettings extends Settings {
   readonly ageMs: number | null;
   /** The control log position of the settings. Absent while they are not committed. */
   readonly position?: number;
-}
-
-interface RoutingFeatures {
-  readonly isPacked: boolean;
-  readonly isRounding: boolean;
-  readonly hasBuckets?: boolean;
 }
 
 export class SettingsHolder {
@@ -90,7 +84,7 @@ export class SettingsHolder {
   hasAliases({ members }: Pick<InitialCluster, 'members'>): boolean {
     return (
       this.#hasAliases ??
-      members.every(({ version, isMigrating }) => hasFeature(version, 'aliases') && isMigrating !== true)
+      members.every(({ version, isMigrating }) => version >= SINCE_VERSION.aliases && isMigrating !== true)
     );
   }
 
@@ -115,9 +109,8 @@ export class SettingsHolder {
     return this.#otlpOptions;
   }
 
-  /** Returns undefined if a cluster of this version does not store native histograms. */
-  histogramLimitsAt(clusterVersion: number): HistogramLimits | undefined {
-    return hasFeature(clusterVersion, 'histograms') ? this.#histogramLimits : undefined;
+  get histogramLimits(): HistogramLimits {
+    return this.#histogramLimits;
   }
 
   /** Returns the document of a bucket, if there is one. */
@@ -130,33 +123,31 @@ export class SettingsHolder {
     return this.inForce.get('storage-clusters', name);
   }
 
-  /** Returns the host-to-cluster routes, with only the features that the cluster version supports. */
-  routing({ isPacked, isRounding, hasBuckets = false }: RoutingFeatures): StorageRouting {
+  /** Returns the host-to-cluster routes. */
+  routing(): StorageRouting {
     const routes = this.#routes.map(({ hosts, storageCluster: cluster, layout, digits, bucket }) => {
       return {
         hosts,
         cluster,
-        ...(isPacked && layout && { layout }),
-        ...(isRounding && digits && { digits }),
-        ...(hasBuckets && bucket && { bucket }),
+        ...(layout && { layout }),
+        ...(digits && { digits }),
+        ...(bucket && { bucket }),
       };
     });
-    const { rawRetentionMs, historyRetentionMs } = this.#current;
-    if (!isPacked) return { routes, historyMs: rawRetentionMs };
+    const { historyRetentionMs } = this.#current;
     const retentions = this.#routes.map((route) => route.historyRetentionMs ?? 0);
     return { routes, historyMs: Math.max(historyRetentionMs, ...retentions), layout: DEFAULT_LAYOUT };
   }
 
   /** The routes for the embedded store, or undefined if no route rounds values or has a bucket. */
-  localRouting(allowsBuckets: boolean): StorageRouting | undefined {
-    const hasBuckets = allowsBuckets && this.hasBuckets;
-    if (!hasBuckets && this.#routes.every(({ digits }) => digits === undefined)) return undefined;
+  localRouting(): StorageRouting | undefined {
+    if (!this.hasBuckets && this.#routes.every(({ digits }) => digits === undefined)) return undefined;
     const routes = this.#routes.map(({ hosts, digits, bucket }) => {
       return {
         hosts,
         cluster: MAIN_CLUSTER,
         ...(digits && { digits }),
-        ...(hasBuckets && bucket && { bucket }),
+        ...(bucket && { bucket }),
       };
     });
     return { routes, historyMs: 0 };

@@ -5,7 +5,7 @@
  */
 import type { ControlState } from '@ringwatch/cluster';
 import type { GetRollupsReply } from '@ringwatch/contracts';
-import { Fault, hasFeature, toFault } from '@ringwatch/kernel';
+import { Fault, toFault } from '@ringwatch/kernel';
 import type { RollupRecord } from '@ringwatch/metrics';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import { callPeer } from '../routing/call-peer.ts';
@@ -14,7 +14,7 @@ import type { Routing } from '../routing/routing.ts';
 export interface ClusterRollupsOptions {
   /** This broker's member id. */
   readonly self: string;
-  readonly state: () => Pick<ControlState, 'clusterVersion' | 'members' | 'copiesOf'>;
+  readonly state: () => Pick<ControlState, 'members' | 'copiesOf'>;
   readonly partitions: Pick<ReplicaSet, 'partitionOf' | 'serves' | 'replica'>;
   readonly routing: Pick<Routing, 'directory' | 'channels'>;
   /** True with Redis. */
@@ -31,16 +31,6 @@ const REQUEST_TIMEOUT_MS = 10_000;
 
 export class ClusterRollups {
   constructor(private readonly options: ClusterRollupsOptions) {}
-
-  /** True if one {@link merge} reaches all stores. Otherwise the client must send it to every broker. */
-  get reachesAllStores(): boolean {
-    const { isShared, state } = this.options;
-    return isShared || hasFeature(state().clusterVersion, 'forwardedRollups');
-  }
-
-  get hasImported(): boolean {
-    return hasFeature(this.options.state().clusterVersion, 'sampleRollups');
-  }
 
   /** Reads a page of rollups from `start` on, Unix seconds. @throws {Fault} if no replica responds. */
   read(hostId: string, start: number, isImported = false): Promise<RollupsPage> {
@@ -63,8 +53,7 @@ export class ClusterRollups {
   async merge(hostId: string, records: readonly RollupRecord[]): Promise<void> {
     const { partitions, routing, isShared, state, self } = this.options;
     const partition = partitions.partitionOf(hostId);
-    if (isShared ? partitions.serves(partition) : !this.reachesAllStores)
-      return this.mergeHere(hostId, records);
+    if (isShared && partitions.serves(partition)) return this.mergeHere(hostId, records);
     const request = {
       hostId,
       records: records.map(({ day, schemas, data }) => ({

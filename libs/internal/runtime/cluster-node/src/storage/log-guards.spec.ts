@@ -18,9 +18,9 @@ test('no history may be sealed or deleted before the logs are open', () => {
 });
 
 test.each([
-  { clusterVersion: 8, isMigrating: undefined, isAllowed: false },
-  { clusterVersion: 9, isMigrating: true, isAllowed: false },
-  { clusterVersion: 9, isMigrating: undefined, isAllowed: true },
+  { clusterVersion: 10, isMigrating: undefined, isAllowed: false },
+  { clusterVersion: 11, isMigrating: true, isAllowed: false },
+  { clusterVersion: 11, isMigrating: undefined, isAllowed: true },
 ])('blocks are allowed: %o', ({ clusterVersion, isMigrating, isAllowed }) => {
   const snapshot = foundedState(['a']).snapshot();
   const members = snapshot.members.map((member) => ({ ...member, isMigrating }));

@@ -2,7 +2,7 @@
  * Tells the stores what the broker's logs permit. The stores open first, so each guard refuses until its log
  * is open.
  */
-import { hasFeature } from '@ringwatch/kernel';
+import { needsMigration } from '@ringwatch/cluster';
 import { migrationGap } from '@ringwatch/migration';
 import type { SealingGuards } from '@ringwatch/sealing';
 import type { HostedPartition } from '../hosting/hosted-partition.ts';
@@ -21,13 +21,9 @@ export class LogGuards implements SealingGuards {
 
   isAllowed(): boolean {
     if (this.control === undefined) return false;
-    const { clusterVersion, members } = this.control.state;
-    // A migration reads the store without its blocks.
-    return hasFeature(clusterVersion, 'historyBlocks') && migrationGap(members.values()) === undefined;
-  }
-
-  allowsMinutes(): boolean {
-    return hasFeature(this.control?.state.clusterVersion ?? 0, 'minuteBlocks');
+    const { state } = this.control;
+    // The import of a single-broker folder reads the store without its blocks.
+    return !needsMigration(state) && migrationGap(state.members.values()) === undefined;
   }
 
   unflushedFrom(partition: number): number {

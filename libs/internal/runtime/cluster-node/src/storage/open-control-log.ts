@@ -6,6 +6,7 @@ import { openRaft } from '../hosting/open-raft.ts';
 import { ControlGroup } from '../membership/control-group.ts';
 import { takeOverControlGroup } from '../recovery/remove-members.ts';
 import { withPeerNames } from '../membership/peer-logger.ts';
+import { awaitMigration } from '../membership/version-migration.ts';
 import type { StorageOptions } from './storage-options.ts';
 
 /** The control group supplies the names of peers for Raft's log lines. */
@@ -46,9 +47,10 @@ async function openControl(raft: RaftThread, options: StorageOptions): Promise<C
   try {
     const control = await ControlGroup.open(raft, options);
     checkClusterVersion(control.state.clusterVersion, options.config.dataDir);
-    const { before, member, nodeId } = options.membership;
+    const { before, member, nodeId, others } = options.membership;
     if (before !== undefined)
       await takeOverControlGroup(control, member.id, { nodeId, clock: options.clock });
+    await awaitMigration(control, { ...options, others, offlineMs: options.config.offlineAfterMs });
     // Partitions open afterwards, so they never flush with the defaults or with superseded settings.
     options.settings.inForce.follow(control);
     return control;
@@ -62,7 +64,7 @@ async function openControl(raft: RaftThread, options: StorageOptions): Promise<C
 function checkClusterVersion(version: number, dataDir: string): void {
   if (version <= CLUSTER_VERSION) return;
   const detail =
-    `cannot open ${dataDir}: a later release finalised it at cluster version ${version}, and this release ` +
+    `cannot open ${dataDir}: a later release raised it to cluster version ${version}, and this release ` +
     `supports up to ${CLUSTER_VERSION}; start the later release, or restore an earlier backup`;
   throw new Fault('unimplemented', detail, { reason: 'later_cluster_version' });
 }

@@ -1,14 +1,19 @@
 /** Opens the broker's store, its log and its Raft groups, and applies their logs. */
 import { statfs } from 'node:fs/promises';
-import { hasFeature } from '@ringwatch/kernel';
-import type { MetricsStore, StorageClusters } from '@ringwatch/metrics-store';
+import { xxh32 } from '@ringwatch/hash-ring';
+import {
+  EmbeddedPartitions,
+  EmbeddedStore,
+  type MetricsStore,
+  type StorageClusters,
+} from '@ringwatch/metrics-store';
 import { migrationGap, migrationSettings, type Migration } from '@ringwatch/migration';
 import type { RetentionHistory } from '@ringwatch/query';
 import type { RaftThread, ThreadGroup } from '@ringwatch/raft-node';
 import type { Missing } from '@ringwatch/replica';
 import type { SealedHistory, SealedStore, SharedHistory } from '@ringwatch/sealing';
-import type { HistoryMover } from '../history/history-mover.ts';
-import { openHistory } from '../history/open-history.ts';
+import { HistoryMover } from '../history/history-mover.ts';
+import { historyCallOver } from '../history/history-rpc.ts';
 import { findCopyGapEnd } from '../hosting/copy-gaps.ts';
 import { HostFinder } from '../hosting/host-finder.ts';
 import type { LogSpace } from '../hosting/log-space.ts';
@@ -70,7 +75,7 @@ export interface OpenedPartitions {
   readonly peers: Peers;
   readonly links: LinkMonitor;
   readonly progress: ProgressMonitor;
-  /** Present if release 529322a wrote the data directory, which must then be migrated. */
+  /** Present if the data directory has the single-broker format, which must be imported. */
   readonly migration: Migration | undefined;
   /** Flushes for up to `--drain-ms`, then closes the log and the store. */
   close(): Promise<void>;
@@ -97,8 +102,17 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
     const clusterGap = (): Missing | undefined => migrationGap(control.state.members.values());
     const self = membership.member.id;
     const state = (): ControlGroup['state'] => control.state;
-    const peering = { state, channels, credentials, clock: guardedClock };
-    const { history, ...copying } = openHistory({ store, sealed, membership, ...peering, logger });
+    const partitionOf = (hostId: string): number => xxh32(hostId) % founding.partitions;
+    // It is created before any replica opens, so that an interrupted drop finishes first.
+    const history = new HistoryMover({
+      store: store instanceof EmbeddedStore ? new EmbeddedPartitions(store, { partitionOf }) : undefined,
+      sealed,
+      self,
+      state,
+      call: historyCallOver(channels),
+      clock: guardedClock,
+      logger,
+    });
     const { storeSwitch, nextStore } = await openSwitch({ ...stores, raft, control, history }, options);
     const retention = await openRetentionHistory({ ...config, settings, clock: guardedClock, logger });
     const rollups = await RollupRetention.open({ ...config, settings, clock: guardedClock, logger });
@@ -123,14 +137,10 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       otherTarget: targetAt,
       nextStore,
       pastRetentionsOf: (hostId) => retention.pastOf(hostId),
-      allowsSampleRollups: () => hasFeature(control.state.clusterVersion, 'sampleRollups'),
       seriesLimits: () => settings.current.limits,
       onSampleConflict: options.onSampleConflict,
       settings: () =>
-        migrationSettings(
-          partitionSettings(settings, storeSwitch.phase, control.state.clusterVersion),
-          control.state.members.values(),
-        ),
+        migrationSettings(partitionSettings(settings, storeSwitch.phase), control.state.members.values()),
       onFailed: membership.guard.checkFault,
       onReplica: stores.attach,
     });
@@ -163,7 +173,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       fullStores: listFullStores(partitions),
       redis: storeSwitch.report,
     }));
-    copying.start(partitions);
+    history.start(partitions);
     const applier = startRetentionApplier({ lifetimesOf, blocks, partitions, control }, options);
     const hasCaughtUp = (partition: number): boolean => guards.hasCaughtUp(partition);
     sealed?.start();
@@ -173,7 +183,6 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       clusters && settings.isShared ? [...clusters.stores, ...clusters.packedStores] : [store];
     const finder = new HostFinder({
       partitions,
-      writes,
       // A migration adds the hosts itself, with their reports in order.
       stores: () => (clusterGap() ? [] : openTiers()),
       get sealed() {
@@ -188,7 +197,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       progress.stop();
       await storeSwitch.stop();
       // Stopping the history interrupts a drop, for which the reconciliation would wait.
-      await Promise.all([reconciliation.stop(), copying.stop(), shared.stop(), applier.stop()]);
+      await Promise.all([reconciliation.stop(), history.stop(), shared.stop(), applier.stop()]);
       poller.stop();
       await migration?.stop();
       await finder.stop();

@@ -156,7 +156,6 @@ function openBuckets(
     windowSeconds: config.historyWindowSeconds,
     workerUrl: workerUrls.block,
     documentOf: (bucket) => settings.bucket(bucket),
-    allowsMinutes: () => context.guards.allowsMinutes(),
     addressOf: ({ bucket, document }) => resolveBucket(bucket, document as BucketDocument, environment),
   });
 }

@@ -1,6 +1,6 @@
 /** Derives the settings that a leader writes to its partition's log. */
 import type { StorePhase } from '@ringwatch/cluster';
-import { hasFeature, RESERVE_FRACTION } from '@ringwatch/kernel';
+import { RESERVE_FRACTION } from '@ringwatch/kernel';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import { OTHER_HOSTS_FACTOR, type PartitionSettings } from '@ringwatch/partition';
 import type { SettingsHolder } from '../settings/settings-holder.ts';
@@ -9,26 +9,19 @@ import type { SettingsHolder } from '../settings/settings-holder.ts';
 const REDIS_TARGET: MetricsStore['kind'] = 'redis';
 
 /**
- * Returns the partition settings that cluster version `version` supports. Without Redis, each broker stores
- * all hosts in its embedded store, so only the rounding and the bucket of a route apply.
+ * Without Redis, each broker stores all hosts in its embedded store, so only the rounding and the bucket of a
+ * route apply. A log without one of the constant settings replays with the former rule.
  */
-export function partitionSettings(
-  settings: SettingsHolder,
-  phase: StorePhase,
-  version: number,
-): PartitionSettings {
+export function partitionSettings(settings: SettingsHolder, phase: StorePhase): PartitionSettings {
   const { newHostsPerHourMax, newSchemasPerHostHourMax } = settings.current.limits;
-  const isPacked = hasFeature(version, 'packedHistory');
-  const isRounding = hasFeature(version, 'rounding');
-  const hasBuckets = hasFeature(version, 'buckets');
-  const routing =
-    phase !== 'embedded'
-      ? hasFeature(version, 'storageRoutes') && settings.routing({ isPacked, isRounding, hasBuckets })
-      : isRounding && settings.localRouting(hasBuckets);
-  const others = hasFeature(version, 'hostKinds') && { otherHostsFactor: OTHER_HOSTS_FACTOR };
-  const reserve = hasFeature(version, 'hostReserve') && { newHostsReserve: RESERVE_FRACTION };
-  const correction = hasFeature(version, 'clockCorrection') && { correctsClock: true };
+  const routing = phase === 'embedded' ? settings.localRouting() : settings.routing();
   const switching = phase === 'both' && { switchesTo: REDIS_TARGET };
-  const storage = routing && { storage: { ...routing, ...switching } };
-  return { newHostsPerHourMax, newSchemasPerHostHourMax, ...others, ...reserve, ...correction, ...storage };
+  return {
+    newHostsPerHourMax,
+    newSchemasPerHostHourMax,
+    otherHostsFactor: OTHER_HOSTS_FACTOR,
+    newHostsReserve: RESERVE_FRACTION,
+    correctsClock: true,
+    ...(routing && { storage: { ...routing, ...switching } }),
+  };
 }

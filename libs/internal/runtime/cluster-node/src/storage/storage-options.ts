@@ -37,7 +37,7 @@ export interface StorageOptions {
   readonly membership: Membership;
   readonly settings: SettingsHolder;
   readonly memory: MemoryPlan;
-  /** Present if release 529322a wrote the data directory, which must then be migrated. */
+  /** Present if the data directory has the single-broker format, which must be imported. */
   readonly legacyFolder: LegacyFolder | undefined;
   /** The listener and the thread of Raft. */
   readonly raftOptions: Pick<

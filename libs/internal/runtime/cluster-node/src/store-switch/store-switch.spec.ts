@@ -41,7 +41,7 @@ class Cluster {
     const addresses = { cluster: '', raft: '', grpc: '', http: '' };
     const members = IDS.map((id) => ({ id, addresses, zone: '', weight: 1, version: 10 }));
     const founded = ControlState.founded({ clusterId: 'c', partitions: 1, members, replicas: [IDS] });
-    this.state = new ControlState({ ...founded.snapshot(), clusterVersion: 9 });
+    this.state = founded;
   }
 
   readonly propose = async (entry: AnyControlEntry) => {
@@ -96,18 +96,12 @@ async function runModel(seed: number, Switch = StoreSwitch) {
   const random = new SeededRandom(seed);
   const pick = <T>(items: readonly T[]) => items[randomBelow(random, items.length)] as T;
   const cluster = new Cluster(Switch);
-  let isFinalised = false;
   while (cluster.state.storePhase === undefined) {
-    if (random.next() < 0.1) {
-      isFinalised = true;
-      await cluster.commit({ kind: 'version', version: 10 });
-    } else {
-      const redis = pick(['one', 'one', 'one', 'two', 'down', undefined]);
-      await cluster.restart(pick(IDS), { redis, hasCaughtUp: random.next() < 0.8 });
-    }
+    const redis = pick(['one', 'one', 'one', 'two', 'down', undefined]);
+    await cluster.restart(pick(IDS), { redis, hasCaughtUp: random.next() < 0.8 });
     const ready = [...cluster.brokers.values()].filter(({ hasCaughtUp }) => hasCaughtUp);
     const agree = ['one', 'two'].some((name) => ready.filter(({ redis }) => redis === name).length === 3);
-    expect(cluster.state.storePhase, 'the switch').toBe(agree && isFinalised ? 'both' : undefined);
+    expect(cluster.state.storePhase, 'the switch').toBe(agree ? 'both' : undefined);
   }
   for (const phase of ['both', 'moved', 'redis'] as const) {
     await cluster.commit({ kind: 'store', phase });
@@ -164,8 +158,6 @@ test('the status names each obstacle and the next command', async () => {
   await cluster.restart('c', { redis: 'down' });
   expect(own.describe()?.detail).toContain('c cannot reach Redis: refused');
   await cluster.restart('c', { redis: 'one' });
-  expect(own.describe()?.detail).toContain('ringwatch finalise');
-  await cluster.commit({ kind: 'version', version: 10 });
   expect(own.describe()?.detail).toContain('store move');
   await expect(own.advance('redis')).rejects.toMatchObject({ reason: 'store_phase' });
   await cluster.restart('c', { redis: 'two' });

@@ -9,7 +9,7 @@
  * Tested by store-switch.spec.ts.
  */
 import type { ControlState, StoreEntry, StorePhase } from '@ringwatch/cluster';
-import { Fault, hasFeature, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { PartitionState, StoreIdentity } from '@ringwatch/partition';
 import { redisRequired, type StoreRecord } from './store-record.ts';
 import { findRedisObstacle, findSwitchObstacle, type RedisReport } from './switch-obstacles.ts';
@@ -115,19 +115,17 @@ export class StoreSwitch {
    * record. Only their logs show that: the latest leader has written Redis.
    */
   checkLog(state: PartitionState): void {
-    const { readsEmbedded, embeddedFault, identifyRedis, cutOver, control, onFatal, logger } = this.options;
+    const { readsEmbedded, embeddedFault, identifyRedis, cutOver, onFatal, logger } = this.options;
     const hasEmbedded = readsEmbedded() || embeddedFault !== undefined;
     if (!hasEmbedded || this.#isStale || this.#committed !== undefined || state.storeSwitch !== undefined)
       return;
-    const hasLayouts = hasFeature(control.state.clusterVersion, 'packedHistory');
-    const isLedLocally = hasLayouts && state.settings.storage?.layout === undefined;
+    const isLedLocally = state.settings.storage?.layout === undefined;
     if (state.targets.size === 0 || isLedLocally) {
       if (embeddedFault !== undefined) onFatal(embeddedFault);
       return;
     }
     if (identifyRedis === undefined) {
-      // Without layouts, the log does not show a later return to the embedded store.
-      if (hasLayouts) onFatal(redisRequired('stale'));
+      onFatal(redisRequired('stale'));
       return;
     }
     logger.info({}, 'the cluster already uses Redis; ignoring the embedded store');

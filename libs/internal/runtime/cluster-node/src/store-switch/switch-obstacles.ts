@@ -1,6 +1,5 @@
 /** Decides from the brokers' reports whether a cluster can switch to Redis, and names the remedy if not. */
 import { memberNameOf, type ControlState } from '@ringwatch/cluster';
-import { hasFeature } from '@ringwatch/kernel';
 
 export const REDIS_FLAG = '--redis-url (RINGWATCH_REDIS_URL)';
 
@@ -12,15 +11,13 @@ export interface RedisReport {
   readonly problem?: string | undefined;
 }
 
-type Cluster = Pick<ControlState, 'members' | 'clusterVersion'>;
+type Cluster = Pick<ControlState, 'members'>;
 
-/** Returns undefined once the cluster is finalised, and every member reaches the same Redis. */
+/** Returns undefined once every member reaches the same Redis. */
 export function findSwitchObstacle(cluster: Cluster, reports: readonly RedisReport[]): string | undefined {
   const absent = [...cluster.members.keys()].filter((id) => !reports.some((report) => report.id === id));
   if (absent.length > 0) return `restart ${formatNames(cluster, absent)} with ${REDIS_FLAG}`;
-  const obstacle = findRedisObstacle(cluster, reports);
-  if (obstacle !== undefined) return obstacle;
-  return hasFeature(cluster.clusterVersion, 'storeSwitch') ? undefined : 'run `ringwatch finalise`';
+  return findRedisObstacle(cluster, reports);
 }
 
 /** Returns undefined if the reporting brokers reach the same Redis. */

@@ -1,6 +1,6 @@
 /** A control log whose brokers apply entries only when told to. */
 import { HostScope } from '@ringwatch/access';
-import { HaTable, versionFor, type HaChange } from '@ringwatch/cluster';
+import { HaTable, type HaChange } from '@ringwatch/cluster';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { SampleBatch } from '@ringwatch/samples';
@@ -13,20 +13,19 @@ export type Sample = readonly [key: string, timeMs: number, value: number];
 
 const settings = () => ({ clusterLabel: 'c', replicaLabel: '__r__' });
 
-export function createCluster(clusterVersion = 9, Table = HaTable) {
+export function createCluster(Table = HaTable) {
   const clock = new FakeClock();
   const entries: (readonly [HaChange, number])[] = [];
   const leader = new Table();
   const control = { downUntilMs: -Infinity };
   const propose = async (change: HaChange): Promise<void> => {
     if (clock.monotonicMs() < control.downUntilMs) throw new Error('no leader');
-    if (versionFor(change) > clusterVersion) throw new Error('the cluster is not finalised');
     entries.push([change, clock.nowMs()]);
     const refusal = leader.apply(entries.length, change, clock.nowMs());
     if (refusal !== undefined) throw refusal;
   };
   const createLog = (table: HaTable, listeners: (() => void)[]) => ({
-    state: { clusterVersion, elections: table.byPair },
+    state: { elections: table.byPair },
     get stableForMs() {
       return Math.max(0, clock.monotonicMs() - control.downUntilMs);
     },
@@ -53,7 +52,7 @@ export function createCluster(clusterVersion = 9, Table = HaTable) {
     const write = (samples: readonly Sample[], client = 'client', scope = HostScope.ALL) => {
       const batch = new SampleBatch();
       for (const sample of samples) batch.of('h').add(...sample);
-      const request = { batch, metadata: [], invalid: undefined, unsupported: {} };
+      const request = { batch, metadata: [], invalid: undefined };
       return filter.filter(request, { ...unrestrictedReporter(client), scope });
     };
     return { write, catchUp, filter };

@@ -5,8 +5,8 @@ import { histogramOf, requestOf } from '../histogram-bench.suite.ts';
 import { unrestrictedReporter } from '../reporter-limits.ts';
 import { createCluster, type Sample } from './ha-cluster.suite.ts';
 
-function createFilter(clusterVersion?: number) {
-  const cluster = createCluster(clusterVersion);
+function createFilter() {
+  const cluster = createCluster();
   const { write, catchUp } = cluster.addBroker();
   const send = async (given: readonly (string | Sample)[], scope = HostScope.ALL, client?: string) => {
     const samples = given.map((one): Sample =>
@@ -73,17 +73,14 @@ test('without the control group, the elected replica writes and the other must r
   await expect(send(['m{__r__="b",c="1"}'])).rejects.toMatchObject({ code: 'unavailable' });
 });
 
-test.each([8, 9])(
-  'version %i: a pair over the limit costs only itself, until another is silent',
-  async (version) => {
-    const { send, clock } = createFilter(version);
-    await send(Array.from({ length: HA_PAIRS_MAX }, (_, i) => `m{__r__="a",c="${i}"}`));
-    const keys = ['m{__r__="a",c="new"}', 'm{__r__="a",c="5"}'];
-    expect(await send(keys)).toMatchObject({ keys: ['m{c="5"}'], reason: 'too_many_ha_pairs' });
-    await clock.advance(30_000);
-    expect((await send(keys)).keys).toHaveLength(2);
-  },
-);
+test('a pair over the limit costs only itself, until another is silent', async () => {
+  const { send, clock } = createFilter();
+  await send(Array.from({ length: HA_PAIRS_MAX }, (_, i) => `m{__r__="a",c="${i}"}`));
+  const keys = ['m{__r__="a",c="new"}', 'm{__r__="a",c="5"}'];
+  expect(await send(keys)).toMatchObject({ keys: ['m{c="5"}'], reason: 'too_many_ha_pairs' });
+  await clock.advance(30_000);
+  expect((await send(keys)).keys).toHaveLength(2);
+});
 
 test('a client cannot take the reserve, through several brokers or with returning pairs', async () => {
   const { send, clock, addBroker } = createFilter();
@@ -103,16 +100,6 @@ test('a client cannot take the reserve, through several brokers or with returnin
   expect(await send(['m{__r__="a",c="own"}'], HostScope.ALL, 'other')).toMatchObject({
     keys: ['m{c="own"}'],
   });
-});
-
-test('before version 9, the table is that of release 0.2.0', async () => {
-  const { send, leader, pairs } = createFilter(8);
-  await send(['m{__r__="a",c="1"}']);
-  await send(['m{__r__="b",c="1"}']);
-  expect(JSON.stringify([...leader.byPair.values()])).toBe(
-    String.raw`[{"pair":"\"1\"","replica":"a","index":1}]`,
-  );
-  await expect(pairs.failOver('1', 'b', undefined)).rejects.toThrow('run ringwatch finalise');
 });
 
 test('a refused timestamp in the future does not delay a takeover', async () => {
@@ -156,11 +143,10 @@ test.each([
 });
 
 test.for([
-  { version: 10, replica: 'a', dropped: 0 },
-  { version: 10, replica: 'b', dropped: 0 },
-  { version: 9, replica: 'b', dropped: 1 },
-])('after a failover in the future, version $version drops $dropped samples of $replica', async (row) => {
-  const { clock, send } = createFilter(row.version);
+  { replica: 'a', dropped: 0 },
+  { replica: 'b', dropped: 0 },
+])('after a failover in the future, $dropped samples of $replica are dropped', async (row) => {
+  const { clock, send } = createFilter();
   const countDropped = async (replica: string) => (await send([`m{__r__="${replica}",c="1"}`])).dropped;
   await countDropped('a');
   await clock.advance(60_000);
@@ -171,7 +157,7 @@ test.for([
 });
 
 test('a broker whose clock is behind discards no lease', async () => {
-  const { clock, send, pairs } = createFilter(10);
+  const { clock, send, pairs } = createFilter();
   const nowMs = clock.nowMs();
   await send(['m{__r__="a",c="1"}']);
   clock.jumpWall(-365 * 86_400_000);

@@ -94,9 +94,7 @@ async function findViolation(
   for (let seed = 1; seed <= seeds; seed++) {
     const random = new SeededRandom(seed);
     const violation =
-      (await checkElection(create(8, Table), random)) ??
-      (await checkElection(create(9, Table), random)) ??
-      (await checkCounter(create(9, Table), random));
+      (await checkElection(create(Table), random)) ?? (await checkCounter(create(Table), random));
     if (violation !== undefined) return `seed ${seed}: ${violation}`;
   }
   return undefined;

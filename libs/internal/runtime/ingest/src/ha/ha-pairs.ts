@@ -1,6 +1,6 @@
 /** Lists the HA pairs with their problems, and fails a pair over for an operator. */
 import { HA_HASHES_MAX, type HaElection, type ReplicaStatus } from '@ringwatch/cluster';
-import { Fault, FEATURE_VERSIONS, hasFeature, type Clock } from '@ringwatch/kernel';
+import { Fault, type Clock } from '@ringwatch/kernel';
 import { preview } from '@ringwatch/metrics';
 import { FAILOVER_MS, type HaSettings } from './ha-filter.ts';
 import { computeMarginMs, type ElectionLog } from './replica-election.ts';
@@ -44,15 +44,10 @@ export class HaPairs {
     return pairs.sort(compareNames);
   }
 
-  /** Idempotent. @throws {Fault} `not_found`, `unavailable`, or `failed_precondition` before version 9. */
+  /** Idempotent. @throws {Fault} `not_found` or `unavailable`. */
   async failOver(name: string, replica: string, by: string | undefined): Promise<void> {
-    const { elections, clusterVersion } = this.log.state;
+    const { elections } = this.log.state;
     const operation = `cannot fail the HA pair ${preview(name)} over to ${preview(replica)}`;
-    if (!hasFeature(clusterVersion, 'haLeases')) {
-      const version = FEATURE_VERSIONS.haLeases;
-      const detail = `${operation}: it needs cluster version ${version}; run ringwatch finalise`;
-      throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
-    }
     const election = [...elections.values()].find(({ pair }) => formatPairName(pair) === name);
     const status = election?.replicas?.find((known) => known.name === replica);
     if (election === undefined || status === undefined) {

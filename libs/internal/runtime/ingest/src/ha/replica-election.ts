@@ -19,21 +19,12 @@ import {
   type HaElection,
   type ReplicaActivity,
 } from '@ringwatch/cluster';
-import {
-  Fault,
-  hasFeature,
-  Holdings,
-  isFromFuture,
-  sleep,
-  toFault,
-  type Clock,
-  type Logger,
-} from '@ringwatch/kernel';
+import { Fault, Holdings, isFromFuture, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { LRUCache } from 'lru-cache';
 import { SampleSummary } from './sample-summary.ts';
 
 export interface ElectionLog {
-  readonly state: { readonly clusterVersion: number; readonly elections: ReadonlyMap<string, HaElection> };
+  readonly state: { readonly elections: ReadonlyMap<string, HaElection> };
   readonly stableForMs: number;
   propose(entry: HaChange & { readonly by?: string | undefined }): Promise<void>;
   onChange(listener: () => void): void;
@@ -103,14 +94,9 @@ export class ReplicaElection {
     return this.#decideStandby(sender, offer, current);
   }
 
-  get #hasLeases(): boolean {
-    return hasFeature(this.log.state.clusterVersion, 'haLeases');
-  }
-
   /** A lease from the future would drop all samples, or prevent every takeover, until its time has come. */
   #mustRestart({ samples, futureMaxMs }: Offer, current: HaElection | undefined): boolean {
-    if (current?.lease === undefined || !hasFeature(this.log.state.clusterVersion, 'clockCorrection'))
-      return false;
+    if (current?.lease === undefined) return false;
     const nowMs = this.clock.nowMs();
     const isClockConfirmed = !isFromFuture(nowMs, samples.newestMs);
     // Both the lease and the margin of a failover may be ahead by `futureMaxMs`.
@@ -120,7 +106,7 @@ export class ReplicaElection {
   async #decideElected(sender: Sender, offer: Offer, current: HaElection): Promise<Verdict> {
     const { afterMs = 0, untilMs = 0 } = current.lease ?? {};
     const renew = (): Promise<Verdict> => this.#claim(sender, offer, current, afterMs);
-    if (!this.#hasLeases || offer.samples.newestMs <= untilMs) {
+    if (offer.samples.newestMs <= untilMs) {
       const isDue = this.#ageOf(current) >= offer.failoverMs / RENEWALS_PER_FAILOVER;
       // The next request repeats a failed renewal.
       if (isDue && sender.claim === undefined) renew().catch(() => undefined);
@@ -170,7 +156,7 @@ export class ReplicaElection {
     const marginMs = computeMarginMs(failoverMs, samples.newestMs - this.clock.nowMs());
     const afterMs = current.lease === undefined ? 0 : current.lease.untilMs + marginMs;
     if (this.#ageOf(current) < failoverMs || samples.newestMs <= afterMs) {
-      if (this.#hasLeases) this.#reportStandby(sender, offer, current);
+      this.#reportStandby(sender, offer, current);
       return { kind: 'standby' };
     }
     if (this.log.stableForMs < STABLE_LEADER_MS)
@@ -212,10 +198,7 @@ export class ReplicaElection {
     const { elections } = this.log.state;
     const nowMs = this.clock.monotonicMs();
     const isLive = (election: HaElection): boolean => this.#ageOf(election, nowMs) < failoverMs;
-    if (this.#hasLeases) return admitsPair(elections, isLive, client);
-    // Without a reserve, a full table evicts its oldest pair, which must be silent.
-    const [oldest] = elections.values();
-    return oldest === undefined || elections.size < HA_PAIRS_MAX || !isLive(oldest);
+    return admitsPair(elections, isLive, client);
   }
 
   /** Joins the claim in flight if its lease covers the offer. */
@@ -249,7 +232,7 @@ export class ReplicaElection {
   ): Promise<Verdict> {
     const { pair, replica, client, failoverMs, samples } = offer;
     const oldestMs = Math.min(samples.oldestMs, Math.floor(this.clock.nowMs()));
-    const lease = this.#hasLeases ? { ...terms, client, failoverMs, oldestMs } : undefined;
+    const lease = { ...terms, client, failoverMs, oldestMs };
     const restart = this.#mustRestart(offer, current) && { restarts: true as const };
     try {
       await this.log.propose({

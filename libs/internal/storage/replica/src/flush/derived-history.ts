@@ -11,10 +11,7 @@ import type { Targets } from './targets.ts';
 import type { Leadership } from '../leadership.ts';
 import type { FlushStatus } from './flush-status.ts';
 
-export interface DerivedHistoryOptions extends Pick<
-  ReplicaOptions,
-  'clock' | 'logger' | 'state' | 'log' | 'allowsSampleRollups'
-> {
+export interface DerivedHistoryOptions extends Pick<ReplicaOptions, 'clock' | 'logger' | 'state' | 'log'> {
   readonly retained: RetainedLog;
   readonly targets: Pick<Targets, 'historiesOf' | 'written'>;
   readonly flush: Pick<FlushStatus, 'isFlushing' | 'isDeletingSeries'>;
@@ -27,7 +24,7 @@ export class DerivedHistory {
   #hasStaleSummaries = false;
 
   constructor(private readonly options: DerivedHistoryOptions) {
-    const { log, targets, flush, leadership, allowsSampleRollups = () => false } = options;
+    const { log, targets, flush, leadership } = options;
     const nowMs = (): number => leadership.nowMs;
     this.#summaries = new SummaryMaker({ ...options, nowMs, guardedMs: () => leadership.guard(nowMs()) });
     this.#rollupMaker = new RollupMaker({
@@ -35,7 +32,7 @@ export class DerivedHistory {
       nowMs,
       logId: log.logId,
       historiesOf: (hostId) => targets.historiesOf(hostId),
-      isActive: () => flush.isFlushing && !leadership.stopFault && allowsSampleRollups(),
+      isActive: () => flush.isFlushing && !leadership.stopFault,
     });
   }
 

@@ -8,8 +8,7 @@ import { Leadership } from '../leadership.ts';
 vi.setConfig({ testTimeout: 60_000 });
 
 function open(retentionMs = 15 * DAY_MS) {
-  const cluster = { isFinalised: true };
-  const bench = new PartitionBench({ allowsSampleRollups: () => cluster.isFinalised });
+  const bench = new PartitionBench();
   onTestFinished(() => bench.close());
   const pages = new MemoryPages(bench.clock);
   const sampleRollups = Object.assign(pages.openRollups(), { postponedMs: () => 0 });
@@ -35,16 +34,12 @@ function open(retentionMs = 15 * DAY_MS) {
     return stored.pages.flatMap(({ bytes }) => new RollupPage(bytes).rollupsOf(0).map(({ count }) => count));
   };
   const { clock, replica } = bench;
-  return { clock, replica, hostIds, cluster, hourMs, send, counts, build: vi.spyOn(sampleRollups, 'build') };
+  return { clock, replica, hostIds, hourMs, send, counts, build: vi.spyOn(sampleRollups, 'build') };
 }
 
-test('stored samples get rollups after finalise, and late samples update them', async () => {
-  const { clock, cluster, send, counts } = open();
-  cluster.isFinalised = false;
+test('stored samples get rollups, and late samples update them', async () => {
+  const { send, counts } = open();
   await send(-200.5, -100.5, -3.5);
-  expect(await counts()).toEqual([]);
-  cluster.isFinalised = true;
-  await clock.advance(2_000);
   expect(await counts()).toEqual([1, 1, 1]);
   await send(-100.75);
   expect(await counts()).toEqual([1, 2, 1]);
@@ -65,13 +60,10 @@ test('the current hour costs one build, after it has settled', async () => {
 });
 
 test('a build that failed while the clock was ahead is repeated after the correction', async () => {
-  const { clock, cluster, send, counts, build } = open();
-  cluster.isFinalised = false;
-  await send(-3.5);
+  const { clock, send, counts, build } = open();
   const nowMs = vi.spyOn(Leadership.prototype, 'nowMs', 'get').mockReturnValue(clock.nowMs() + 365 * DAY_MS);
   build.mockRejectedValueOnce(new Error('the store has failed'));
-  cluster.isFinalised = true;
-  await clock.advance(2_000);
+  await send(-3.5);
   expect(await counts()).toEqual([]);
   nowMs.mockRestore();
   await clock.advance(2_000);

@@ -31,7 +31,7 @@ export interface RollupMakerOptions {
   readonly state: PartitionState;
   readonly logId: string;
   readonly historiesOf: (hostId: string) => readonly History[];
-  /** True while this replica flushes, and the cluster version allows the rollups. */
+  /** True while this replica flushes. */
   readonly isActive: () => boolean;
   /** Unix milliseconds. */
   readonly nowMs: () => number;

@@ -33,8 +33,6 @@ export interface HostRollupsOptions {
   readonly forgotten: ReadonlyMap<string, number>;
   /** Unix milliseconds. */
   readonly nowMs: () => number;
-  /** See `ReplicaOptions`. */
-  readonly allowsSampleRollups?: () => boolean;
   /** Whether a target has yet to apply a series deletion of the host. */
   readonly isDeletingSeries?: (hostId: string) => boolean;
   /** See `ReplicaReader.awaitStores`. A follower connects to a shared store only when it first uses it. */
@@ -116,11 +114,6 @@ export class HostRollups {
     await this.options.awaitStores?.();
     const { first, last } = this.#keptDays();
     const pages = records.filter(isPageRecord).map(pageOfRecord);
-    if (pages.length > 0 && this.options.allowsSampleRollups?.() !== true) {
-      const detail =
-        'cannot store rollups of imported series in this cluster version; run ringwatch finalise';
-      throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
-    }
     const days = records
       .filter((record) => !isPageRecord(record))
       .map((record) => ({ day: record.day, hours: decodeRollupRecord(record) }));

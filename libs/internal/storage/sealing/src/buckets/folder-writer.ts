@@ -178,7 +178,7 @@ export class FolderWriter implements CompactedHistory {
       sealedUntilMs: settledUntilMs(nowMs),
       blockBytesMax: BLOCK_BYTES_MAX,
     });
-    if (this.context.allowsMinutes()) await this.#minutes.build();
+    await this.#minutes.build();
   }
 
   async deleteRetired(): Promise<void> {

@@ -305,7 +305,6 @@ export class ReplicaGroup extends HistoryModel {
       clock: systemClock,
       logger: silentLogger,
       documentOf: (bucket) => this.documents[bucket],
-      allowsMinutes: () => true,
       addressOf: ({ bucket, document }) => ({
         kind: 'folder',
         name: bucket,

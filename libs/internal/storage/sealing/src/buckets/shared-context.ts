@@ -13,7 +13,5 @@ export interface SharedContext {
   /** Returns the document of a bucket, if the configuration has one. */
   readonly documentOf: (bucket: string) => object | undefined;
   readonly run: (job: BlockJob) => Promise<JobResult>;
-  /** See `SealingGuards`. */
-  readonly allowsMinutes: () => boolean;
   readonly onCorrupt: (detail: string) => void;
 }

@@ -55,7 +55,6 @@ export interface MaintenanceOptions extends Omit<JobContext, 'run'> {
   readonly windows: EmbeddedWindows;
   readonly runner: JobRunner;
   readonly isAllowed: () => boolean;
-  readonly allowsMinutes: () => boolean;
   /** The partition's log has no unflushed data before the returned time, in Unix seconds. */
   readonly unflushedFrom: (partition: number) => number;
   readonly retentionMs: (hostId: string) => number;
@@ -290,8 +289,8 @@ export class Maintenance {
 
   /** Leaves a margin below the size limit, so that new blocks are not dropped again at once. */
   async #buildMinutes(): Promise<void> {
-    const { history, allowsMinutes, spareBytes } = this.options;
-    if (!allowsMinutes() || planMinutes(history.rawBlocks).length === 0) return;
+    const { history, spareBytes } = this.options;
+    if (planMinutes(history.rawBlocks).length === 0) return;
     const bytesMax = Math.min(
       (1 - BLOCK_MAX.part / 2) * this.#parts.retention.bytesMax,
       this.#bytesWithMinutes + (await spareBytes()) / 2,

@@ -52,11 +52,9 @@ class Trial {
     await submitSamples(bench, [...this.#samples()]);
     await bench.settle();
     await this.#compareWindows();
-    bench.allowsMinutes = false;
-    const { history } = await bench.seal();
+    const { history } = await bench.seal(1);
     this.#thread = bench.headThread(undefined, undefined, undefined, { holdBlocks: () => history.hold() });
-    await this.#compare('before finalise', 'samples');
-    bench.allowsMinutes = true;
+    await this.#compare('without minute blocks', 'samples');
     await bench.seal();
     await this.#compare('with minute blocks', 'minutes');
     await bench.submit(...this.#lateReports('a'));

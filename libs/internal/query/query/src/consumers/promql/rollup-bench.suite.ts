@@ -40,7 +40,8 @@ export class RollupBench extends TypedBench {
   flushGate: Promise<void> | undefined;
   /** While set, the steps of series deletions wait for it. */
   deletionGate: Promise<void> | undefined;
-  allowsMinutes = true;
+  /** While false, builds of the rollups of imported series fail. */
+  hasSampleRollups = true;
   history: EmbeddedStore | RedisHistory | undefined;
   #sealed: SealedStore | undefined;
   #inFlight = 0;
@@ -57,7 +58,6 @@ export class RollupBench extends TypedBench {
         : RedisHistory.open({ url: redisUrl, prefix: randomUUID(), clock });
     onTestFinished(() => store.close().then(() => rm(folder, { recursive: true })));
     await store.identity();
-    bench.hasSampleRollups = true;
     bench.history = store;
     for (const [partition, { replica }] of bench.benches.entries())
       Object.assign(replica.targets.targetOf(MAIN_CLUSTER), bench.#methodsOf(store, partition));
@@ -80,7 +80,6 @@ export class RollupBench extends TypedBench {
       partitionCount: partitions,
       guards: {
         isAllowed: () => true,
-        allowsMinutes: () => this.allowsMinutes,
         unflushedFrom: () => Infinity,
         knowsRoutes: () => true,
       },
@@ -164,7 +163,9 @@ export class RollupBench extends TypedBench {
   #methodsOf(store: EmbeddedStore | RedisHistory, partition: number): Partial<Target> {
     const summaries = store.summariesOf(partition, 'log');
     const { sampleRollups } = store instanceof EmbeddedStore ? store.parts.tables : store;
-    sampleRollups.build = this.#tracked(sampleRollups.build.bind(sampleRollups));
+    const build = this.#tracked(sampleRollups.build.bind(sampleRollups));
+    sampleRollups.build = (...request) =>
+      this.hasSampleRollups ? build(...request) : Promise.reject(new Error('the build has failed'));
     summaries.make = this.#tracked(summaries.make.bind(summaries));
     summaries.makeHour = this.#tracked(summaries.makeHour.bind(summaries));
     summaries.missing = this.#tracked(summaries.missing.bind(summaries));

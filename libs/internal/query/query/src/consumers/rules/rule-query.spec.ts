@@ -51,7 +51,7 @@ function queryOf(expression: string, timeMs: number, textsByKey: Record<string, 
     annotations: texts,
     limit: 1_000,
   }));
-  return { expression, timeMs, samplesMax: 1_001, templates, allowsQueries: true };
+  return { expression, timeMs, samplesMax: 1_001, templates };
 }
 
 test(
@@ -87,17 +87,16 @@ test('expansions count towards the memory limit of the query', async () => {
 });
 
 test.each([
-  ['{{ $value }} {{ query "time()" | first | value }}', {}, '40 100'],
-  ['{{ range 3 }}{{ printf "vector(%d)" . | query | first | value }}{{ end }}', {}, '012'],
-  ['{{ query "(" }}', {}, 'the query failed: 1:2'],
-  ['{{ query "m[1m]" }}', {}, 'the result is a matrix'],
-  ['{{ query "1" }}', { allowsQueries: false }, 'run ringwatch finalise'],
-])('the template %s with %j prints %s', async (text, fields, expected) => {
-  const query = { ...queryOf('time()', 100_000, { rule: [text] }), queryOffsetMs: 60_000, ...fields };
+  ['{{ $value }} {{ query "time()" | first | value }}', '40 100'],
+  ['{{ range 3 }}{{ printf "vector(%d)" . | query | first | value }}{{ end }}', '012'],
+  ['{{ query "(" }}', 'the query failed: 1:2'],
+  ['{{ query "m[1m]" }}', 'the result is a matrix'],
+])('the template %s prints %s', async (text, expected) => {
+  const query = { ...queryOf('time()', 100_000, { rule: [text] }), queryOffsetMs: 60_000 };
   const { expansions } = await new QueryBench().thread().run('rule', query, signal);
   expect(expansions.get('rule')?.get(text)).toEqual({
     outputs: [expect.stringContaining(expected)],
-    hasQueried: query.allowsQueries,
+    hasQueried: true,
   });
 });
 

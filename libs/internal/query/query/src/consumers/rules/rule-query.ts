@@ -45,7 +45,7 @@ export async function runRuleQuery(query: RuleQuery, context: QueryContext): Pro
     timeMs,
     externalLabels,
     externalUrl,
-    runQuery: query.allowsQueries === true ? runQuery : undefined,
+    runQuery,
     isLate: () => performance.now() > deadlineMs,
     compile: (text) => compiledTemplates.memo(text),
     checkpoint(characters) {

@@ -51,7 +51,6 @@ test('a store that is down is one gap for all hosts', async () => {
   const { reports, completeness } = await bench.monitor.getLatest({ ...ALL, at });
   expect(reports).toEqual([]);
   expect(completeness).toMatchObject({ partial: true, missing: [{ why: 'the store does not answer' }] });
-  expect(completeness?.missingText).toContain('the store does not answer');
 });
 
 test.each([

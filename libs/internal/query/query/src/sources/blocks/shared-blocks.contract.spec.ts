@@ -49,7 +49,6 @@ async function openStorage() {
     partitionCount: PARTITIONS,
     clock: systemClock,
     documentOf: () => ({ path }),
-    allowsMinutes: () => true,
     addressOf: ({ bucket }) => ({ kind: 'folder', name: bucket, path }),
     onCorrupt: (detail) => expect.unreachable(detail),
   });
