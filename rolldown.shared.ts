@@ -9,6 +9,8 @@
  * 3. lmdb is native and cannot be inlined, so it is copied into bundles that depend on the metrics store.
  * 4. Names are kept, because Nest logs class names. Stack traces in logs show source locations without
  *    `--enable-source-maps`; see libs/internal/runtime/service/src/source-stack.ts.
+ * 5. `main.js` checks the version of Node, and only then imports the program, `app.js`. An old Node would
+ *    otherwise fail with a syntax or link error before any check could run.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
@@ -72,7 +74,7 @@ export function nestBundle({ folder, assets = {}, workers = {} }: NestBundleOpti
   const native = dependencies.has(NATIVE_USER);
   return defineConfig({
     input: {
-      main: join(folder, 'src/main.ts'),
+      app: join(folder, 'src/main.ts'),
       ...Object.fromEntries(Object.entries(workers).map(([name, path]) => [name, join(folder, path)])),
     },
     platform: 'node',
@@ -90,7 +92,6 @@ export function nestBundle({ folder, assets = {}, workers = {} }: NestBundleOpti
       sourcemapExcludeSources: true, // Stack traces need only the locations.
       keepNames: true,
       comments: { legal: true, annotation: false, jsdoc: false }, // V8 keeps the source in memory.
-      banner: ({ name, isEntry }) => (isEntry && name === 'main' ? '#!/usr/bin/env node' : ''),
       entryFileNames: '[name].js',
       chunkFileNames: 'chunks/[name]-[hash].js',
     },
@@ -171,6 +172,7 @@ function completeFolder(
       };
       cpSync(join(import.meta.dirname, 'LICENSE'), join(bundle, 'LICENSE'));
       writeFileSync(join(bundle, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+      writeMain(bundle);
       copyUnit(name.replace('@ringwatch/', ''), bundle);
       for (const [target, source] of Object.entries(assets)) {
         cpSync(join(folder, source), join(bundle, target), { recursive: true });
@@ -178,6 +180,12 @@ function completeFolder(
       if (native) copyNative(folder, join(bundle, 'node_modules'));
     },
   };
+}
+
+/** See point 5 in the header. */
+function writeMain(bundle: string): void {
+  const versionCheck = readFileSync(join(import.meta.dirname, 'tools/launch/require-node.mjs'), 'utf8');
+  writeFileSync(join(bundle, 'main.js'), `#!/usr/bin/env node\n${versionCheck}await import('./app.js');\n`);
 }
 
 /** Copies a server's systemd unit, with the command of the app's own package instead of `ringwatch NAME`. */

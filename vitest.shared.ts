@@ -37,8 +37,6 @@ const WAIT_TIMEOUT_MS = 15_000;
 /** `npm test` runs suites concurrently, so each prints only its failures and a count of its files. */
 const isPartOfRun = Boolean(process.env[PROGRESS_VARIABLE]);
 const COUNT_INTERVAL_MS = 20_000;
-/** These reporters need `Map.groupBy` to print a failure, which Node 20 lacks. */
-const CONSOLE_REPORTERS = 'groupBy' in Map ? [isPartOfRun ? 'minimal' : 'default'] : [];
 
 /**
  * Node loads the libraries' sources itself, because Vitest turns each use of an import into a call of a
@@ -52,12 +50,10 @@ const PORTS_SOURCE = /\/tools\/services\/server-process\.mjs$/;
 const LOADER_FLAG = `--import=${new URL('tools/load-sources.ts', import.meta.url).href}`;
 /** As in a broker: TurboFan's code for a function that one spec uses rarely repays its compilation. */
 const LATE_TURBOFAN_FLAG = '--invocation-count-for-turbofan=30000';
-const NATIVE_LIBRARIES = process.features.typescript
-  ? {
-      execArgv: [LOADER_FLAG, '--disable-warning=ExperimentalWarning', LATE_TURBOFAN_FLAG],
-      server: { deps: { external: [LIBRARY_SOURCE, PORTS_SOURCE] } },
-    }
-  : {};
+const NATIVE_LIBRARIES = {
+  execArgv: [LOADER_FLAG, '--disable-warning=ExperimentalWarning', LATE_TURBOFAN_FLAG],
+  server: { deps: { external: [LIBRARY_SOURCE, PORTS_SOURCE] } },
+};
 
 /** Writes the errors that the JSON report lacks to `*.errors.txt`: crashed workers, and hooks of suites. */
 function outsideTests(): Reporter {
@@ -191,7 +187,7 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
         env: { [PROGRESS_VARIABLE]: '' },
         tags: [FULL_TAG, ...(await programTags(process.cwd(), suite))],
         reporters: [
-          ...CONSOLE_REPORTERS,
+          isPartOfRun ? 'minimal' : 'default',
           'json',
           outsideTests(),
           progressReporter(),

@@ -1,6 +1,5 @@
 // @ts-check
 // Builds the container image of one app, and tags it with the workspace's version and with `latest`.
-// It is JavaScript, because `npx nx` also runs it on Node 20.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';

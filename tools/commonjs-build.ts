@@ -55,7 +55,7 @@ function addRequireConditions(entries: Entries, modules: string[]): Entries {
   for (const [key, entry] of Object.entries(entries)) {
     if (key === 'default' && typeof entry === 'string') {
       modules.push(entry);
-      // The first match wins. Bundlers match `module`, and Node 20.19 or later matches `module-sync`.
+      // The first match wins. Bundlers match `module`, and Node matches `module-sync`.
       result['module'] = entry;
       result['module-sync'] = entry;
       result['require'] = entry.replace(/\.js$/, '.cjs');

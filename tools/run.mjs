@@ -1,16 +1,18 @@
-// Runs a command of this workspace on the pinned Node, after installing dependencies if the lockfile changed.
+// Runs a command of this workspace, after installing dependencies if the lockfile changed.
 //
 // usage: node tools/run.mjs COMMAND [ARG ...]
 //
-// 1. It depends only on Node >= 20.19, because it runs before anything is installed.
+// 1. It depends only on Node, because it runs before anything is installed. An old Node must be able to parse
+//    and link it, to reach the version check.
 // 2. It never leaves a child behind: it forwards SIGINT, SIGTERM and SIGHUP, and exits with the child's code.
 //    When npm runs it and is killed, so that no signal arrives, the child gets SIGTERM.
 // 3. `--help` of our own scripts does not wait for an installation.
+import './launch/require-node.mjs';
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { installIfStale, requireNode, useWorkspacePrograms } from './launch/install.mjs';
+import { installIfStale, useWorkspacePrograms } from './launch/install.mjs';
 
 const PARENT_CHECK_MS = 500;
 const HELP = ['--help', '-h'];
@@ -60,7 +62,6 @@ if (process.platform !== 'linux') {
   console.error(`ringwatch needs Linux, and this is ${process.platform}: use a Linux container or VM`);
   process.exit(1);
 }
-requireNode();
 const command = process.argv.slice(2);
 if (!asksForHelp(command)) {
   installIfStale(root);

@@ -11,7 +11,7 @@ beforeEach(() => {
   clone = mkdtempSync(join(tmpdir(), 'ringwatch-run-'));
   mkdirSync(join(clone, 'tools'));
   mkdirSync(join(clone, 'bin'));
-  for (const name of ['run.mjs', 'lock.mjs', 'launch/install.mjs'])
+  for (const name of ['run.mjs', 'lock.mjs', 'launch/install.mjs', 'launch/require-node.mjs'])
     cpSync(join(import.meta.dirname, name), join(clone, 'tools', name));
   writeFileSync(join(clone, 'package-lock.json'), '{}');
   // A stub installer that takes half a second and logs its start and end.
@@ -47,6 +47,16 @@ test.each(['start', 'test'])('on another operating system, npm %s fails before i
   const env = { PATH: join(clone, 'bin') };
   const { status, stderr } = spawnSync(process.execPath, args, { cwd: clone, env, encoding: 'utf8' });
   expect(stderr).toBe('ringwatch needs Linux, and this is darwin: use a Linux container or VM\n');
+  expect(status).toBe(1);
+  expect(existsSync(join(clone, 'installs'))).toBe(false);
+});
+
+test('an older Node gets one message, before anything is installed', () => {
+  const old = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '25.9.0' })`;
+  const args = ['--import', old, 'tools/run.mjs', 'node', 'tools/start.mjs'];
+  const env = { PATH: join(clone, 'bin') };
+  const { status, stderr } = spawnSync(process.execPath, args, { cwd: clone, env, encoding: 'utf8' });
+  expect(stderr).toMatch(/^ringwatch needs Node\.js 26 or later, and .* is 25\.9\.0: install .*\n$/);
   expect(status).toBe(1);
   expect(existsSync(join(clone, 'installs'))).toBe(false);
 });

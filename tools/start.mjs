@@ -1,5 +1,5 @@
 // `npm start`: builds the checkout if needed, then runs the launcher of `ringwatch start` in this process.
-// The apps run on the pinned Node, and the default data folder is in the checkout.
+// The default data folder is in the checkout.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { prepareCheckout } from './launch/checkout.mjs';
@@ -20,5 +20,5 @@ if (args.includes('--help') || args.includes('-h')) {
   process.chdir(fileURLToPath(new URL('..', import.meta.url)));
   const bundle = new URL('bundle/', cli);
   const { launch } = await import(new URL('launcher.js', bundle).href);
-  await launch({ command, args, node: 'node', bundle });
+  await launch({ command, args, bundle });
 }

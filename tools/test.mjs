@@ -10,7 +10,6 @@ import { rmSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
-import { findProgram } from './services/find-program.mjs';
 import { startServices } from './services/index.mjs';
 import { neededPrograms, providePrograms } from './services/program-tags.mjs';
 import { BUILD, planStages } from './test-run/phases.mjs';
@@ -21,7 +20,7 @@ import { formatPhase, mergeResults, printSummary } from './test-run/summary.mjs'
 
 const USAGE = `usage: npm test -- [--affected BASE | --subject NAME ...] [--shard I/N] [--resume] [PHASE ...]
 
-Runs what CI runs and ends in "N passed, N failed". Phases: static unit contracts simulation oldest-node e2e;
+Runs what CI runs and ends in "N passed, N failed". Phases: static unit contracts simulation e2e;
 default all. With --affected, only projects that differ from the commit BASE, and their dependents, are
 tested. --subject selects a project or a folder of apps/e2e/src, and may be repeated. --resume omits what
 has passed since the last run without it. --shard selects one of N parts of the phase e2e.
@@ -97,9 +96,7 @@ async function resumeStep(step) {
   return result;
 }
 
-async function runPhase({ steps, program }) {
-  if (program !== undefined && (await findProgram(program)).reason !== undefined)
-    return [{ skipped: steps.length }];
+async function runPhase({ steps }) {
   const results = [];
   for (const step of steps) results.push(await resumeStep(step));
   return results;
@@ -123,7 +120,7 @@ async function preparePrograms(phases) {
   const tagged = phases
     .flatMap(({ steps }) => steps)
     .flatMap(({ suite, folders = [] }) => folders.flatMap((folder) => neededPrograms(folder, suite)));
-  const names = [...new Set([...tagged, ...phases.flatMap(({ program }) => program ?? [])])];
+  const names = [...new Set(tagged)];
   const missing = await providePrograms(names);
   services = await startServices(names);
   if (services.redisUrl !== undefined) process.env.RINGWATCH_TEST_REDIS_URL = services.redisUrl;

@@ -79,7 +79,7 @@ test('the static checks run beside the specs with the lowest priority, and can f
   const lint = `
     import { existsSync } from 'node:fs';
     import { getPriority } from 'node:os';
-    setInterval(() => existsSync('test-results/contract.node.json') && process.exit(getPriority()), 1_000);
+    setInterval(() => existsSync('test-results/contract.json') && process.exit(getPriority()), 1_000);
     setTimeout(() => process.exit(1), 100_000);`;
   writeFileSync(join(workspace, 'tools/lint.mjs'), lint);
   const { status, lines } = runTests('static contracts');

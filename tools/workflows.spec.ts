@@ -14,10 +14,11 @@ interface Job {
 const SUITE_MINUTES_MAX = 15;
 
 const WORKFLOWS = new URL('../.github/workflows/', import.meta.url);
-/** The first major version of each action that runs on Node 24. GitHub's runners no longer have Node 20. */
+/** The first major version of each action whose runtime GitHub's runners still have. */
 const ACTION_MAJORS_MIN: Readonly<Record<string, number>> = {
   'actions/cache': 5,
   'actions/checkout': 5,
+  'actions/setup-node': 5,
   'actions/upload-artifact': 6,
   'mamba-org/setup-micromamba': 3,
 };
@@ -45,7 +46,15 @@ test('every container has an init process, which reaps the processes that tests 
     expect(container.options).toContain('--init');
 });
 
-test('no action needs Node 20', () => {
+test('every job runs on the Node that the package requires', () => {
+  const { engines } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
+  for (const job of jobs) {
+    const major = /(?:node:|"node-version":)(\d+)/.exec(JSON.stringify(job))?.[1];
+    expect(`>=${major}`).toBe(engines.node);
+  }
+});
+
+test('no action needs a retired runtime', () => {
   for (const uses of jobs.flatMap(({ steps }) => steps.flatMap((step) => step.uses ?? []))) {
     const [action = '', major] = uses.split('@v');
     expect(Number(major)).toBeGreaterThanOrEqual(ACTION_MAJORS_MIN[action] ?? Infinity);

@@ -22,7 +22,7 @@ jobs:
       fail-fast: false
       matrix:
         phases:
-          - static simulation oldest-node
+          - static simulation
           - unit
           - contracts
           - e2e --shard=1/2

@@ -16,10 +16,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        phases: [static unit contracts simulation oldest-node benches, e2e, mutants, reference, chaos]
+        phases: [static unit contracts simulation benches, e2e, mutants, reference, chaos]
     container:
-      # The oldest supported Node, so that the installation of the workspace is tested on it too.
-      image: node:20-bookworm
+      image: node:26-bookworm
       # Tests mount small disks and create network namespaces.
       options: --init --privileged
     steps:

@@ -16,6 +16,7 @@ const SOURCES = [
   'nx.json',
   'tsconfig.base.json',
   'rolldown.shared.ts',
+  'tools/launch/require-node.mjs',
 ];
 /** Project directories that are generated or are not inputs of a bundle. */
 const OTHER_FOLDERS = ['node_modules', 'dist', 'bundle', 'out-tsc', 'test-results', 'bench'];

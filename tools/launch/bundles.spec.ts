@@ -13,11 +13,18 @@ beforeEach(() => {
     'apps/agent/src',
     'libs/internal/platform/kernel/src',
     'docker/systemd',
+    'tools/launch',
     'node_modules',
     'bin',
   ])
     mkdirSync(join(root, folder), { recursive: true });
-  for (const name of ['package-lock.json', 'nx.json', 'tsconfig.base.json', 'rolldown.shared.ts'])
+  for (const name of [
+    'package-lock.json',
+    'nx.json',
+    'tsconfig.base.json',
+    'rolldown.shared.ts',
+    'tools/launch/require-node.mjs',
+  ])
     writeFileSync(join(root, name), '');
   writeFileSync(join(root, 'libs/internal/platform/kernel/src/index.ts'), '');
   // A slow stub build that logs its start and end.

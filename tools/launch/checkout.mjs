@@ -1,7 +1,8 @@
 // Makes a checkout runnable: installs the dependencies and builds the bundles if they are out of date.
+import './require-node.mjs';
 import { fileURLToPath } from 'node:url';
 import { APPS, updateBundles } from './bundles.mjs';
-import { installIfStale, requireNode, useWorkspacePrograms } from './install.mjs';
+import { installIfStale, useWorkspacePrograms } from './install.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 /** A rebuild is announced only when it takes longer than this. */
@@ -9,7 +10,6 @@ const QUIET_BUILD_MS = 2_000;
 
 /** Writes only to standard error. Exits with 1 when the build fails. */
 export async function prepareCheckout() {
-  requireNode();
   installIfStale(root);
   useWorkspacePrograms(root);
   let timer;

@@ -5,7 +5,6 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { lock } from '../lock.mjs';
 
-const NODE_MIN = [20, 19];
 /** Override the settings that an outer npm passes down, as during `npm install --global --omit=dev URL`. */
 const NPM_CI = [
   'ci',
@@ -15,14 +14,6 @@ const NPM_CI = [
   '--ignore-scripts',
   '--dry-run=false',
 ];
-
-/** Exits with 1 when this Node is too old. */
-export function requireNode() {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if (major > NODE_MIN[0] || (major === NODE_MIN[0] && minor >= NODE_MIN[1])) return;
-  console.error(`ringwatch needs Node >= ${NODE_MIN.join('.')}, this is ${process.versions.node}`);
-  process.exit(1);
-}
 
 /**
  * Brings node_modules to the state of the lockfile; a stamp makes the usual case a single hash. If several
@@ -47,7 +38,7 @@ export function installIfStale(root) {
   process.exit(npm.status ?? 1);
 }
 
-/** Puts the workspace's programs first in PATH, so that `node` is the pinned Node. */
+/** Puts the workspace's programs, such as `nx` and `tsc`, first in PATH. */
 export function useWorkspacePrograms(root) {
   process.env.PATH = `${join(root, 'node_modules', '.bin')}${delimiter}${process.env.PATH ?? ''}`;
 }

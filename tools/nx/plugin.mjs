@@ -1,6 +1,6 @@
 // @ts-check
 // The Nx plugin that infers a project's targets from its files. `nx.targets` in a package.json adds targets
-// and overrides fields. The plugin is JavaScript, because `npx nx` also loads it on Node 20.
+// and overrides fields.
 import { dirname, relative } from 'node:path';
 import { globWithWorkspaceContext } from 'nx/src/utils/workspace-context.js';
 import { inferTargets } from './targets.mjs';

@@ -7,7 +7,6 @@
 // debian       packages by Debian release. `host` is the machine's release, whose packages come with their
 //              missing dependencies. The Go programs of other releases need only libc. The first package
 //              gives the version.
-// npm          an npm package and its version
 // conda        a package of conda-forge and its version, which micromamba installs
 // checkArgs    arguments that verify an unpacked command; default `--version`
 // shell        lines of the wrapper script, in which `$root` is the unpacked directory
@@ -15,8 +14,6 @@
 // relocate     an absolute path in the binary that is made relative to that directory
 // remedy       how to provide the program without a download
 
-/** The lower bound of `engines.node`. */
-const OLDEST_NODE = '20.19.0';
 const REDIS_LIBRARIES = ['libatomic1', 'libjemalloc2', 'liblzf1'];
 const FONTS = `<fontconfig>
   <dir prefix="relative">usr/share/fonts</dir>
@@ -178,11 +175,5 @@ export const CATALOG = {
   gxx: {
     commands: { 'g++': 'usr/bin/g++' },
     remedy: 'install g++ 12 or later',
-  },
-  'oldest-node': {
-    commands: { [`node-${OLDEST_NODE}`]: 'bin/node' },
-    // The package that also provides the pinned Node.
-    npm: { name: `node-linux-${process.arch}`, version: OLDEST_NODE },
-    remedy: `install Node ${OLDEST_NODE}`,
   },
 };

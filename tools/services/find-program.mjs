@@ -55,7 +55,7 @@ function findOnPath({ commands, aliases = [], majorMin }) {
 }
 
 async function useCache(name, entry) {
-  if ((entry.debian ?? entry.npm ?? entry.conda) === undefined) throw new Error('not on PATH');
+  if ((entry.debian ?? entry.conda) === undefined) throw new Error('not on PATH');
   if (findCached(name, entry) === undefined) {
     console.error(`ringwatch: downloading ${name} (once) …`);
     await addToCache(name, entry);

@@ -229,7 +229,6 @@ export function ensureDeploymentTools(): Promise<Record<'systemdAnalyze' | 'kube
 export function ensureHelm(): Promise<Program>;
 export function ensureKubectl(): Promise<Program>;
 export function ensureKubernetes(): Promise<Program>;
-export function ensureOldestNode(): Promise<Program>;
 export function ensureEtcd(): Promise<Program>;
 export function ensureRedis(): Promise<Program>;
 export function ensureConsul(): Promise<Program>;

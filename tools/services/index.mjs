@@ -1,4 +1,4 @@
-// Real servers for tests and for trying things out. Depends on nothing but Node >= 20.19.
+// Real servers for tests and for trying things out. Depends on nothing but Node.
 import { startConsul } from './consul.mjs';
 import { startRedis } from './redis.mjs';
 
@@ -14,7 +14,6 @@ export {
   ensureHelm,
   ensureKubectl,
   ensureKubernetes,
-  ensureOldestNode,
   ensurePrometheusPrograms,
   ensureRedis,
   ensureGxx,

@@ -60,7 +60,6 @@ export async function addToCache(name, entry) {
 /** Returns the unpacked version. */
 function unpack(entry, work, root) {
   if (entry.conda !== undefined) return unpackFromConda(entry, work, root);
-  if (entry.npm !== undefined) return unpackFromNpm(entry, work, root);
   return unpackFromDebian(entry, work, root);
 }
 
@@ -86,21 +85,6 @@ async function linkCommands(commands, root) {
   await mkdir(join(root, WRAPPERS));
   for (const [command, file] of Object.entries(commands))
     await symlink(join('..', file), join(root, WRAPPERS, command));
-}
-
-async function unpackFromNpm({ npm, commands }, work, root) {
-  const args = ['pack', `--cache=${join(work, 'npm')}`, `${npm.name}@${npm.version}`];
-  await run('npm', args, { cwd: work, timeout: COMMAND_TIMEOUT_MS });
-  await mkdir(root);
-  await run('tar', [
-    '-xzf',
-    join(work, `${npm.name}-${npm.version}.tgz`),
-    '--strip-components=1',
-    '-C',
-    root,
-  ]);
-  await linkCommands(commands, root);
-  return npm.version;
 }
 
 async function unpackFromDebian({ debian, commands, files = {}, shell = [], relocate }, work, root) {

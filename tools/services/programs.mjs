@@ -1,5 +1,4 @@
 // The programs of the catalog, in the forms that specs use. An unavailable program yields `{ reason }`.
-import { realpathSync } from 'node:fs';
 import { findProgram, readVersion } from './find-program.mjs';
 
 export const ensureRedis = () => findProgram('redis');
@@ -14,12 +13,6 @@ export const ensureKubernetes = () => findProgram('kubernetes');
 export const ensureGxx = () => findProgram('gxx');
 /** `name` is `prometheus` or `victoria-metrics`. Benchmarks outside the workspace call it too. */
 export const ensurePrometheusProgram = (name) => findProgram(name);
-
-/** `{ path }` of the oldest supported Node. Links are resolved, so that its directory provides `node`. */
-export async function ensureOldestNode() {
-  const node = await findProgram('oldest-node');
-  return node.reason === undefined ? { path: realpathSync(node.path) } : node;
-}
 
 /** `{ paths, versions }` of the commands of Prometheus and VictoriaMetrics. `versions` is a line to print. */
 export async function ensurePrometheusPrograms() {

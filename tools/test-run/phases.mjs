@@ -1,10 +1,9 @@
-// The phases of `npm test`. A phase has a `name` and `steps`, and is skipped if its `program` is unavailable.
+// The phases of `npm test`. A phase has a `name` and `steps`.
 // A step has a `command`, and may add variables in `env`. A Vitest step also has a `suite`, the `folders` of
 // its specs, and the path of its `report`. A step that `hasParts` records its own progress for `--resume`. A
 // step runs in its `cwd`, or else in the workspace. A step that `yields` has the lowest CPU priority.
 import { availableParallelism } from 'node:os';
 import { GO_TOOL_ENV } from '../go-tools.mjs';
-import { CATALOG } from '../services/catalog.mjs';
 
 /** Only the first stage writes build outputs. Nx would otherwise restore them while specs run them. */
 const NX_FLAGS = ['--excludeTaskDependencies', '--output-style=static'];
@@ -13,24 +12,6 @@ const VITEST = 'node_modules/vitest/vitest.mjs';
 const CORES = Math.min(availableParallelism(), 8);
 /** Contract specs mostly wait for their servers, and some unit specs wait for sockets and processes. */
 const WORKERS = { unit: CORES + 1, contract: 3, simulation: 2 };
-/**
- * The store and the codecs depend on details of `Buffer` and of native modules that differ between Node
- * versions. `npm test` runs their specs only on the oldest Node.
- */
-const OLDEST_NODE_FOLDERS = [
-  'libs/internal/storage/metrics-store',
-  'libs/internal/model/metrics',
-  'libs/internal/model/samples',
-];
-/** Node 20 handles HTTP upgrades differently, and the listener uses private parts of Node's parser. */
-const HTTP_LISTENER_SPEC = 'libs/internal/runtime/service/src/nest/http-listener.spec.ts';
-/** Later versions of the AWS SDK need Node 22. */
-const S3_ROLES_SPEC = 'libs/internal/storage/history-blocks/src/bucket/s3/s3-roles.isolated.spec.ts';
-/** Failovers and ACLs depend on the Redis server, so only the full suite repeats them on the oldest Node. */
-const REDIS_DEPLOYMENTS = 'redis-modes|documented-acl';
-const REDIS_DEPLOYMENT_SPECS = `**/@(${REDIS_DEPLOYMENTS}).contract.spec.ts`;
-const OTHER_STORE_SPECS = `**/metrics-store/**/!(${REDIS_DEPLOYMENTS}).contract.spec.ts`;
-const [OLDEST_NODE] = Object.keys(CATALOG['oldest-node'].commands);
 const BENCHES = [
   'hash-ring 20000',
   'block 20',
@@ -47,10 +28,8 @@ export const BUILD = commandPhase('build', ['node', 'tools/build.mjs']);
 /** Returns stages, which run in sequence. A stage has lanes of phases, and its lanes run concurrently. */
 export function planStages({ nxScope, folders, e2eFolders, subjects, shard }, isFull) {
   const nx = (...targets) => ['nx', ...nxScope, '-t', ...targets, ...NX_FLAGS];
-  const unitFolders = folders.filter((folder) => isFull || !OLDEST_NODE_FOLDERS.includes(folder));
-  const unit = { name: 'unit', steps: vitestSteps('unit', unitFolders) };
-  const contractFlags = isFull ? [] : [`--exclude=${OTHER_STORE_SPECS}`];
-  const contracts = { name: 'contracts', steps: vitestSteps('contract', folders, 'node', contractFlags) };
+  const unit = { name: 'unit', steps: vitestSteps('unit', folders) };
+  const contracts = { name: 'contracts', steps: vitestSteps('contract', folders) };
   const simulation = { name: 'simulation', steps: vitestSteps('simulation', folders) };
   const benches = BENCHES.map((args) => ['node', 'tools/bench.mjs', '--no-build', ...args.split(' ')]);
   const mutants = folders.length === 0 ? [] : [nx('mutants', 'soak-mutants')];
@@ -66,8 +45,7 @@ export function planStages({ nxScope, folders, e2eFolders, subjects, shard }, is
   return [
     // The full suite takes hours, so it reports static errors first.
     [isFull ? staticLane : []],
-    // Both phases of the second lane use the same keys of the shared Redis.
-    [[unit, simulation], [contracts, oldestNodePhase(folders, isFull)], isFull ? [] : staticLane],
+    [[unit, simulation], [contracts], isFull ? [] : staticLane],
     [[{ name: 'e2e', steps: e2eSteps(e2eFolders, shard) }]],
     [isFull ? fullOnly : []],
   ];
@@ -89,24 +67,13 @@ function trialPhase(name, subjects = [name]) {
   return { name, steps: subjects.includes(name) ? [{ command, hasParts: name === 'chaos' }] : [] };
 }
 
-function oldestNodePhase(folders, isFull) {
-  const selected = OLDEST_NODE_FOLDERS.filter((folder) => folders.includes(folder));
-  const flags = isFull ? [] : [`--exclude=${REDIS_DEPLOYMENT_SPECS}`];
-  if (folders.includes('libs/internal/view/live'))
-    flags.push('libs/internal/view/live/src/json-text.spec.ts');
-  if (folders.includes('libs/internal/runtime/service')) flags.push(HTTP_LISTENER_SPEC);
-  if (folders.includes('libs/internal/storage/history-blocks')) flags.push(S3_ROLES_SPEC);
-  const steps = ['unit', 'contract'].flatMap((suite) => vitestSteps(suite, selected, OLDEST_NODE, flags));
-  return { name: 'oldest-node', program: 'oldest-node', steps };
-}
-
 /** All projects share one Vitest run. */
-function vitestSteps(suite, folders, node = 'node', extraFlags = []) {
+function vitestSteps(suite, folders) {
   if (folders.length === 0) return [];
-  const report = `test-results/${suite}.${node}.json`;
-  const flags = [`--mode=${suite}`, `--maxWorkers=${WORKERS[suite]}`, `--outputFile.json=${report}`];
+  const report = `test-results/${suite}.json`;
+  const flags = [`--mode=${suite}`, `--maxWorkers=${WORKERS[suite]}`];
   const filters = folders.map((folder) => `${folder}/`);
-  const command = [node, VITEST, 'run', ...flags, ...extraFlags, ...filters];
+  const command = ['node', VITEST, 'run', ...flags, ...filters];
   return [{ suite, folders, report, command, hasParts: true }];
 }
 

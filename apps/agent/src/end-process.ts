@@ -7,6 +7,6 @@ export function endProcess(code: number, stuck: boolean): void {
   try {
     process.execve?.('/bin/sh', ['sh', '-c', `exit ${code}`], {});
   } finally {
-    process.kill(process.pid, 'SIGKILL'); // There is no shell, or Node is older than 22.15.
+    process.kill(process.pid, 'SIGKILL'); // There is no shell.
   }
 }

@@ -44,12 +44,12 @@ function run(served: string, offer = `${PLATFORM}:${hash('sha256', served)}`): s
   return `${stdout}${stderr}exit ${status}`;
 }
 
-test.each(['20.19.0', '22.1.0', '100.0.0'])("a machine's Node %s is used", (version) => {
+test.each(['26.0.0', '100.0.0'])("a machine's Node %s is used", (version) => {
   installNode(version);
   expect(run(WORKING)).toBe("the machine's Node ran\nexit 0");
 });
 
-test.each(['18.19.1', '20.9.0', '20.18.3'])("the server's Node replaces Node %s", (version) => {
+test.each(['8.17.0', '20.19.0', '25.9.0'])("the server's Node replaces Node %s", (version) => {
   installNode(version);
   const output = run(WORKING);
   expect(output).toContain(`has Node.js v${version}, which is too old`);
@@ -57,7 +57,7 @@ test.each(['18.19.1', '20.9.0', '20.18.3'])("the server's Node replaces Node %s"
 });
 
 const GLIBC = '#!/bin/sh\necho "$0: version \'GLIBC_2.28\' not found (required by $0)" >&2\nexit 1\n';
-const INSTALL = `install Node.js 20.19 or later for ${PLATFORM}, and run the command again\nexit 69`;
+const INSTALL = `install Node.js 26 or later for ${PLATFORM}, and run the command again\nexit 69`;
 
 test.each([
   ['another architecture', WORKING, `Linux-s390:${'0'.repeat(64)}`, `is for Linux-s390; ${INSTALL}`],

@@ -8,7 +8,7 @@ url=$1
 offer=${RINGWATCH_JOIN_RUNTIME:-}
 unset RINGWATCH_JOIN_RUNTIME
 
-is_recent='var v = process.versions.node.split("."); process.exit(v[0] * 1000 + v[1] * 1 >= 20019 ? 0 : 1)'
+is_recent='process.exit(parseInt(process.versions.node, 10) >= 26 ? 0 : 1)'
 if node -e "$is_recent" > /dev/null 2>&1; then exec node "$package/join.js" "$@"; fi
 
 if version=$(node --version 2> /dev/null); then
@@ -17,7 +17,7 @@ else
   problem='this machine has no Node.js'
 fi
 platform=$(uname -s)-$(uname -m)
-install="install Node.js 20.19 or later for $platform, and run the command again"
+install="install Node.js 26 or later for $platform, and run the command again"
 
 # Exits with the status $1, which is one of sysexits.h.
 refuse() {

@@ -29,7 +29,7 @@ export async function appendExamples(name: string): Promise<void> {
 async function runSystem(args: readonly string[], bundle: URL): Promise<void> {
   for (const stream of [process.stdout, process.stderr]) escapeWrites(stream);
   const { launch } = await import('./launcher/launcher.ts');
-  await launch({ command: 'ringwatch start', args, node: process.execPath, bundle });
+  await launch({ command: 'ringwatch start', args, bundle });
 }
 
 /** The app runs in this process, so that signals, exit codes and the process id are the app's own. */

@@ -49,10 +49,7 @@ export async function timeKernels(
 }
 
 function groupBy(reports: Iterable<Report>, keyOf: (report: Report) => unknown): Report[][] {
-  const groups = new Map<unknown, Report[]>();
-  for (const report of reports)
-    if (groups.get(keyOf(report))?.push(report) === undefined) groups.set(keyOf(report), [report]);
-  return [...groups.values()];
+  return [...Map.groupBy(reports, keyOf).values()];
 }
 
 function packed(reports: readonly Report[]): Host {

@@ -1,7 +1,7 @@
 /** Paths of the system under test and of the programs that tests need. */
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ensureChromium, ensureOldestNode, ensureStrace } from '../../../tools/services/index.mjs';
+import { ensureChromium, ensureStrace } from '../../../tools/services/index.mjs';
 
 /** The root of the checkout. */
 export const ROOT = dirname(dirname(dirname(dirname(fileURLToPath(import.meta.url)))));
@@ -21,7 +21,7 @@ export function turnOffSelfReports(): void {
   process.env['RINGWATCH_ALERT_SERIES'] = 'false';
 }
 
-const INSTALL = { strace: ensureStrace, chromium: ensureChromium, 'oldest-node': ensureOldestNode };
+const INSTALL = { strace: ensureStrace, chromium: ensureChromium };
 
 /**
  * Returns a program's path, installing it if possible.

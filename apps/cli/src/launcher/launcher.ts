@@ -50,8 +50,6 @@ export interface Invocation {
   /** How the user started the launcher, for the usage text. */
   readonly command: string;
   readonly args: readonly string[];
-  /** The Node program that runs the apps. */
-  readonly node: string;
   /** The URL of the folder of the CLI's bundle, with a trailing slash. */
   readonly bundle: URL;
 }
@@ -62,7 +60,7 @@ export async function launch(invocation: Invocation): Promise<void> {
   // The system keeps running when the reader of its output leaves (`| head`, a closed terminal).
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const parent = process.ppid;
-  const { node, bundle } = invocation;
+  const { bundle } = invocation;
   const read = readOptions(invocation);
   if (read.taken !== undefined) console.error(`ringwatch: ${describeTakenSettings(read.data, read.taken)}`);
   Object.assign(process.env, read.variables);
@@ -89,7 +87,7 @@ export async function launch(invocation: Invocation): Promise<void> {
   const supervisor = new Supervisor(
     options.single ? shareProcess(plan, process.env, !(await isBlankFile(targetsFileIn(data)))) : plan,
     data,
-    ({ app, args }) => [node, ...preload, mainOf(fileURLToPath(bundle), app), ...args],
+    ({ app, args }) => [process.execPath, ...preload, mainOf(fileURLToPath(bundle), app), ...args],
     { ...inherited, ...(await secured?.trustVariables(process.env)) },
     services,
   );

@@ -27,7 +27,7 @@ export function Joining({ children }: { readonly children: ComponentChildren }):
         <h2>Add a machine</h2>
         <p>
           A join command enrols a Linux machine and starts its agent. The machine needs curl. Without Node.js
-          20.19 or later, it takes the server's.
+          26 or later, it takes the server's.
         </p>
         <InviteForm onCreate={setInvitation} />
         {invitation && !hasEnded && <JoinCommand invitation={invitation} />}

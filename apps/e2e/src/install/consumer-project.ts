@@ -1,9 +1,9 @@
 /** An empty TypeScript project outside the checkout, which installs ringwatch's libraries. */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { ROOT } from '../system.ts';
-import { userEnvironment, UserFolder } from './installed-package.ts';
+import { UserFolder } from './installed-package.ts';
 
 const HEADER = `import { deepStrictEqual } from 'node:assert';
 const checkClaim = (actual: unknown, claimed: unknown): void => deepStrictEqual(actual, claimed);
@@ -19,11 +19,9 @@ const COMPILER_OPTIONS = {
 };
 
 export class ConsumerProject extends UserFolder {
-  /** npm and the programs run on `node`. npm sends requests for ringwatch packages to `registryUrl`. */
-  constructor(node: string, registryUrl: string) {
-    const env = userEnvironment();
-    env['PATH'] = [dirname(node), env['PATH']].join(delimiter);
-    super(mkdtempSync(join(tmpdir(), 'ringwatch-consumer-')), { env });
+  /** npm sends requests for ringwatch packages to `registryUrl`. */
+  constructor(registryUrl: string) {
+    super(mkdtempSync(join(tmpdir(), 'ringwatch-consumer-')));
     writeFileSync(join(this.path, 'package.json'), '{ "type": "module" }');
     writeFileSync(join(this.path, '.npmrc'), `@ringwatch:registry=${registryUrl}\nprefer-offline=true\n`);
   }

@@ -1,11 +1,10 @@
 /** The agent sees how machines with a real systemd fail, under the hardened unit that a join installs. */
-// @module-tag oldest-node
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { quoteShell } from '@ringwatch/kernel/text';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { appMain, ensureProgram, ROOT } from '../system.ts';
+import { appMain, ROOT } from '../system.ts';
 import { until } from '../until.ts';
 import { CAN_BUILD_MACHINES, Machines, type Machine } from './namespace-machines.ts';
 
@@ -63,7 +62,7 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces', { timeout: 900
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'ringwatch-host-failures-'));
     // The machines mount the checkout, so the server needs no installation.
-    machines = await Machines.start(folder, await ensureProgram('oldest-node'), ROOT);
+    machines = await Machines.start(folder, ROOT);
     server = await machines.open(1);
     joined = await machines.open(2);
     contained = await machines.open(3);

@@ -8,7 +8,7 @@ const MANIFEST = {
     '@nestjs/common': '11.2.14',
     '@nestjs/config': '4.0.4',
     '@nestjs/core': '11.2.14',
-    '@types/node': '24.19.2',
+    '@types/node': '26.6.13',
     ioredis: '6.0.0',
     jest: '30.5.2',
     'ts-jest': '29.4.15',
@@ -28,8 +28,8 @@ const COMPILER_OPTIONS = {
 const IMPORT = /^import [^;]*;/gm;
 
 export class JestProject extends ConsumerProject {
-  constructor(node: string, registryUrl: string) {
-    super(node, registryUrl);
+  constructor(registryUrl: string) {
+    super(registryUrl);
     writeFileSync(join(this.path, 'package.json'), JSON.stringify(MANIFEST));
     writeFileSync(join(this.path, 'tsconfig.json'), JSON.stringify({ compilerOptions: COMPILER_OPTIONS }));
   }

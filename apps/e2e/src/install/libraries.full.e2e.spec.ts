@@ -1,4 +1,3 @@
-// @module-tag oldest-node
 // @module-tag redis
 // @module-tag consul
 import { execFile } from 'node:child_process';
@@ -20,7 +19,7 @@ import {
 } from '../../../../tools/services/index.mjs';
 import { findLibrary } from '../../../../tools/services/projects.mjs';
 import { launch, stopLaunchers } from '../launcher.ts';
-import { ensureProgram, ROOT } from '../system.ts';
+import { ROOT } from '../system.ts';
 import { ConsumerProject } from './consumer-project.ts';
 import { readLatest, sendReport } from './installed-package.ts';
 import { JestProject } from './jest-project.ts';
@@ -67,7 +66,7 @@ for (const faultClass of classes) {
 }
 await store.close();
 await kv.close();
-console.log(process.version);
+console.log('done');
 `;
 
 const REQUIRING_PROGRAM = `
@@ -104,10 +103,6 @@ function readInstallCommand(library: string): string {
 
 const registryUrl = (): string => `http://127.0.0.1:${(registry.address() as AddressInfo).port}`;
 
-async function createProject(): Promise<ConsumerProject> {
-  return new ConsumerProject(await ensureProgram('oldest-node'), registryUrl());
-}
-
 beforeAll(async () => {
   registry.listen(0, '127.0.0.1');
   await once(registry, 'listening');
@@ -131,13 +126,13 @@ test.each(['', 'partition'])('the declarations in the folder "%s" lack internal 
 });
 
 test('the test registry receives the request for a missing ringwatch dependency', async () => {
-  const project = await createProject();
+  const project = new ConsumerProject(registryUrl());
   const install = project.runShell(`npm install --no-audit ${packages}/ringwatch-hash-ring-*.tgz`);
   await expect(install).rejects.toThrow('404');
   expect(registryRequests).toContain('/@ringwatch%2fkernel');
 });
 
-describe('a library in an empty project on the oldest Node', () => {
+describe('a library in an empty project', () => {
   const servers: Server[] = [];
   /** The addresses of the test servers, by the addresses in the examples. */
   const addresses: Record<string, string> = {};
@@ -165,7 +160,7 @@ describe('a library in an empty project on the oldest Node', () => {
   afterAll(() => Promise.all([stopLaunchers(), ...servers.map((server) => server.stop())]));
 
   test.each(Object.entries(OUTPUTS))('%s installs and runs its README examples', async (library, outputs) => {
-    const project = await createProject();
+    const project = new ConsumerProject(registryUrl());
     await project.runShell(readInstallCommand(library));
     if (library === 'redis-keyspace') await project.runShell('npm install --no-audit ioredis@6.0.0');
     const examples = readReadmeExamples(readmePath(library), addresses).filter((_, i) => i in outputs);
@@ -174,7 +169,7 @@ describe('a library in an empty project on the oldest Node', () => {
   });
 
   test('the README examples of all libraries compile as CommonJS and pass under Jest', async () => {
-    const project = new JestProject(await ensureProgram('oldest-node'), registryUrl());
+    const project = new JestProject(registryUrl());
     await project.runShell(`npm install --no-audit ${folderGlobs.join(' ')}`);
     const readExamples = (library: string): string[] => readReadmeExamples(readmePath(library), addresses);
     const examples = Object.entries(OUTPUTS).flatMap(([library, outputs]) =>
@@ -187,7 +182,7 @@ describe('a library in an empty project on the oldest Node', () => {
   });
 
   test('config-store alone runs the table-route consumer of its README', async () => {
-    const project = await createProject();
+    const project = new ConsumerProject(registryUrl());
     await project.runShell(readInstallCommand('config-store'));
     const [, consumer] = readReadmeExamples(readmePath('config-store'), addresses);
     const program = `${consumer}
@@ -209,9 +204,9 @@ test.each([
   { method: 'in one command', commands: [`npm install --no-audit ${folderGlobs.join(' ')}`] },
   { method: 'one after another', commands: [...LIBRARIES.map(readInstallCommand), 'npm ci --no-audit'] },
 ])('all libraries share their errors and types when installed $method', async ({ commands }) => {
-  const project = await createProject();
+  const project = new ConsumerProject(registryUrl());
   for (const command of commands) await project.runShell(command);
-  expect(await project.runPrograms([COMBINED_PROGRAM])).toEqual([expect.stringMatching(/^v20\.19\./)]);
+  expect(await project.runPrograms([COMBINED_PROGRAM])).toEqual(['done']);
   expect(await project.runPrograms([REQUIRING_PROGRAM])).toEqual(['']);
   const lockfile = readFileSync(join(project.path, 'package-lock.json'), 'utf8');
   expect(lockfile).not.toContain('/node_modules/@ringwatch/');
@@ -219,7 +214,7 @@ test.each([
 });
 
 test('tarballs of `npm pack`, as earlier releases document them, install and mix with a folder', async () => {
-  const project = await createProject();
+  const project = new ConsumerProject(registryUrl());
   const workspaces = ['-w', '@ringwatch/kernel', '-w', '@ringwatch/hash-ring'];
   await execute('npm', ['pack', '--pack-destination', project.path, ...workspaces], { cwd: ROOT });
   await project.runShell('npm install --no-audit ./ringwatch-*.tgz');

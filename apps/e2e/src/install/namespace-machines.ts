@@ -114,13 +114,12 @@ export class Machines {
   ) {}
 
   /**
-   * @param node the machines' Node program.
    * @param npmCache a folder that all machines mount under the same path.
    */
-  static async start(folder: string, node: string, npmCache: string): Promise<Machines> {
+  static async start(folder: string, npmCache: string): Promise<Machines> {
     mkdirSync(join(folder, 'workstation'));
     writeFileSync(join(folder, 'trial.sh'), WORKSTATION);
-    const args = [join(import.meta.dirname, 'machines.sh'), folder, node, String(SECONDS_MAX)];
+    const args = [join(import.meta.dirname, 'machines.sh'), folder, process.execPath, String(SECONDS_MAX)];
     const env = { ...userEnvironment(), npm_config_cache: npmCache };
     const harness = spawn('bash', args, { cwd: folder, env });
     let output = '';

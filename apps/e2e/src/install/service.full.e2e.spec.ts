@@ -1,10 +1,9 @@
-/** `ringwatch service install` from the tarball on the oldest Node, on a machine with a real systemd. */
-// @module-tag oldest-node
+/** `ringwatch service install` from the tarball, on a machine with a real systemd. */
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ensureProgram, ROOT } from '../system.ts';
+import { ROOT } from '../system.ts';
 import { until } from '../until.ts';
 import { userEnvironment, UserFolder } from './installed-package.ts';
 import { CAN_BUILD_MACHINES, Machines } from './namespace-machines.ts';
@@ -24,7 +23,7 @@ test.runIf(CAN_BUILD_MACHINES)(
     await new UserFolder(first, { env: { ...userEnvironment(), npm_config_cache: cache } }).install(ROOT);
     const name = readdirSync(first).find((file) => file.endsWith('.tgz')) as string;
     copyFileSync(join(first, name), join(cache, name));
-    const machines = await Machines.start(folder, await ensureProgram('oldest-node'), cache);
+    const machines = await Machines.start(folder, cache);
     onTestFinished(async () => {
       await machines.stop();
       rmSync(folder, { recursive: true, force: true });

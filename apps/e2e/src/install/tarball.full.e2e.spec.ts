@@ -10,7 +10,7 @@ const VERSION = /^\S+ \d+\.\d+\.\d+ \(commit ([0-9a-f]{7,}(?:-dirty)?)\)\n$/;
 const RELATIVE_LINK = /(?<=\]\()(?!https?:|mailto:)[^)#\s]+(?=[)#])/g;
 const newFolder = (): UserFolder => new UserFolder(mkdtempSync(join(tmpdir(), 'ringwatch-user-')));
 
-describe("the ringwatch package, on the machine's own Node", () => {
+describe('the ringwatch package', () => {
   let user: UserFolder;
   let system: RunningSystem;
   const ringwatch = (...args: string[]) => user.run('node_modules/.bin/ringwatch', ...args);
@@ -54,9 +54,9 @@ describe("the ringwatch package, on the machine's own Node", () => {
     expect(targets.filter((target) => !existsSync(target))).toEqual([]);
   });
 
-  test('installs no build tool and no second Node', () => {
+  test('installs no build tool', () => {
     const installed = readdirSync(join(user.path, 'node_modules'));
-    expect(installed.filter((name) => /^(nx|typescript|rolldown|node-linux)/.test(name))).toEqual([]);
+    expect(installed.filter((name) => /^(nx|typescript|rolldown)/.test(name))).toEqual([]);
   });
 
   test('every command has --version, and /metrics and members show the same commit', async () => {

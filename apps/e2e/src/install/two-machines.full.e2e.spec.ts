@@ -1,6 +1,5 @@
-/** A server and a second machine, from the tarball on the oldest Node, with the printed commands alone. */
+/** A server and a second machine, from the tarball, with the printed commands alone. */
 // @module-tag chromium
-// @module-tag oldest-node
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -73,7 +72,7 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces, which need root
     const name = readdirSync(first).find((file) => file.endsWith('.tgz')) as string;
     tarball = join(cache, name);
     copyFileSync(join(first, name), tarball);
-    machines = await Machines.start(folder, await ensureProgram('oldest-node'), cache);
+    machines = await Machines.start(folder, cache);
     browser = await launchChromium(machines.onWorkstation(await ensureProgram('chromium')));
   });
 
@@ -151,7 +150,6 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces, which need root
     });
 
     test('the second machine appears on the page after the printed commands', async () => {
-      expect(await second.asUser('node --version')).toMatch(/^v20\./);
       await startInTerminal(start);
       startedAtMs = Date.now();
       // A new user tries the command first, and an experienced one installs the service at once.

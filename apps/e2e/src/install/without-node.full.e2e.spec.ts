@@ -1,12 +1,11 @@
 /** Machines without a suitable Node.js join, one through a proxy, and outlive the server's folder. */
-// @module-tag oldest-node
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { quoteShell } from '@ringwatch/kernel/text';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { appMain, ensureProgram, ROOT } from '../system.ts';
+import { appMain, ROOT } from '../system.ts';
 import { until } from '../until.ts';
 import { PROXY_PASSWORD } from './connect-proxy.ts';
 import { CAN_BUILD_MACHINES, Machines, type Machine, type Terminal } from './namespace-machines.ts';
@@ -53,7 +52,7 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces, which need root
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'ringwatch-without-node-'));
     // The machines mount the checkout, so the server needs no installation.
-    machines = await Machines.start(folder, await ensureProgram('oldest-node'), ROOT);
+    machines = await Machines.start(folder, ROOT);
     server = await machines.open(1);
     outdated = await machines.open(2);
     proxied = await machines.open(3);

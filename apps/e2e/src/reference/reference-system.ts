@@ -1,7 +1,7 @@
 /** Installs and starts ringwatch, and the programs around it. */
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
-import { delimiter, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import * as services from '../../../../tools/services/index.mjs';
 import { openBrowser } from '../browser.ts';
@@ -30,9 +30,7 @@ export interface ReferenceSystem extends SystemSummary {
 
 /** Resolves when every target has arrived in ringwatch, the rules are imported and the page is live. */
 export async function startReferenceSystem(trial: Trial): Promise<ReferenceSystem> {
-  const node = await services.ensureOldestNode();
-  if (node.reason !== undefined) throw new Error(node.reason);
-  const user = await install(trial, node.path);
+  const user = await install(trial);
 
   // Prometheus starts first, because it waits 5 s before its first scrape.
   const balancer = await openLoadBalancer();
@@ -52,9 +50,6 @@ export async function startReferenceSystem(trial: Trial): Promise<ReferenceSyste
   trial.onEnd(() => running.stop());
   const { brokers, configSync, gateway, agent } = running.summary;
   const processes = [...brokers, configSync, gateway, agent];
-  for (const { name, pid } of processes)
-    if (realpathSync(`/proc/${pid}/exe`) !== realpathSync(node.path))
-      throw new Error(`${name} does not run on ${node.path}`);
   await trial.until('the first elections', () => leadAllGroups(brokers), START_MS_MAX);
   // The broker that will be killed gets Prometheus' first connection.
   const leader = await controlLeaderOf(brokers);
@@ -76,14 +71,13 @@ export async function startReferenceSystem(trial: Trial): Promise<ReferenceSyste
   return { ...running.summary, processes, api, prometheus, faultyExporters, page };
 }
 
-async function install(trial: Trial, nodePath: string): Promise<UserFolder> {
+async function install(trial: Trial): Promise<UserFolder> {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-reference-'));
   trial.onEnd(() => {
     if (trial.problems.length === 0) rmSync(folder, { recursive: true });
     else trial.print(`the data and the logs remain in ${folder}`);
   });
   const env = { ...userEnvironment(), ...trial.plan.env };
-  env['PATH'] = [dirname(nodePath), env['PATH']].join(delimiter);
   const user = new UserFolder(folder, { env });
   await user.install(ROOT);
   trial.print(`installed the tarball on Node ${(await user.run('node', '--version')).trim()}`);

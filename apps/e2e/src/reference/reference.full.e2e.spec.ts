@@ -1,7 +1,6 @@
 // @module-tag chromium
 // @module-tag prometheus
 // @module-tag node-exporter
-// @module-tag oldest-node
 import { assert, test } from 'vitest';
 import { rulesNote } from './host-rules.ts';
 import { SHORT } from './plan.ts';

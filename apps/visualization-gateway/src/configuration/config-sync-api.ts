@@ -74,11 +74,8 @@ export class ConfigSyncApi {
       throw new Fault('resource_exhausted', detail, { reason: 'too_many_queries', retryAfterMs: 1_000 });
     }
     this.#inFlight++;
-    // Node 20 garbage-collects an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
-    const deadline = new AbortController();
-    const timer = setTimeout(() => deadline.abort(), TIMEOUT_MS);
     try {
-      const response = await this.#fetch(path, caller, deadline.signal, write);
+      const response = await this.#fetch(path, caller, write);
       const body: unknown = await response.json().catch(() => undefined);
       if (!response.ok && write !== undefined) throw faultOfWrite(response.status, body, write);
       if (!response.ok) throw faultOfStatus(response.status);
@@ -86,21 +83,15 @@ export class ConfigSyncApi {
       if (data === undefined) throw unavailable('config-sync sent an incomplete or unexpected response');
       return data;
     } finally {
-      clearTimeout(timer);
       this.#inFlight--;
     }
   }
 
-  async #fetch(
-    path: string,
-    caller: Caller,
-    deadline: AbortSignal,
-    write?: DocumentWrite,
-  ): Promise<Response> {
+  async #fetch(path: string, caller: Caller, write?: DocumentWrite): Promise<Response> {
     const url = `${(await this.#url()).replace(/\/+$/, '')}/api/v1/${path}`;
     const authorization = caller.headers.authorization ?? (await this.#ownAuthorization());
     const headers = { connection: 'close', ...(authorization !== undefined && { authorization }) };
-    const signal = AbortSignal.any([caller.signal, deadline]);
+    const signal = AbortSignal.any([caller.signal, AbortSignal.timeout(TIMEOUT_MS)]);
     const request = write === undefined ? { headers } : encodeWrite(write, headers);
     return fetch(url, { ...request, signal, redirect: 'error' }).catch((cause: unknown) => {
       throw unavailable('config-sync is not responding', cause);

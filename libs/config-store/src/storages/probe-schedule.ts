@@ -2,7 +2,6 @@
  * Probes a set of endpoints periodically. New, passing and critical endpoints have separate concurrency
  * limits, so that thousands of unreachable storages do not delay the probes of healthy storages.
  */
-import { setMaxListeners } from 'node:events';
 import type { Health } from '@ringwatch/consul-client';
 import { Semaphore, type Clock } from '@ringwatch/kernel';
 import type { Endpoint, Probe } from './probe.ts';
@@ -30,9 +29,7 @@ export class ProbeSchedule {
     private readonly probe: Probe,
     private readonly clock: Clock,
     private readonly onChange: () => void,
-  ) {
-    setMaxListeners(3 * PROBES_MAX, this.#end.signal);
-  }
+  ) {}
 
   /** Replaces the set of endpoints, and returns their states in the same order. */
   follow(endpoints: readonly Endpoint[]): readonly ProbedEndpoint[] {

@@ -94,7 +94,7 @@ export class PeerWire {
       [far, near],
     ] as const) {
       one.on('end', () => other.end());
-      // Avoid a reset here: Node.js 24 leaves a socket open if a reset arrives during its shutdown.
+      // Avoid a reset here: Node.js can leave a socket open if a reset arrives during its shutdown.
       one.on('error', () => other.destroy());
       one.on('close', () => {
         this.#open.delete(connection);

@@ -1,5 +1,5 @@
 /**
- * Applies `tls_config.server_name`. RFC 6066 forbids an IP address in SNI, and Node 25 throws for one. As in
+ * Applies `tls_config.server_name`. RFC 6066 forbids an IP address in SNI, and Node throws for one. As in
  * Go, an address is therefore only compared with the certificate.
  */
 import { Agent, type RequestOptions } from 'node:https';

@@ -1,5 +1,5 @@
 /**
- * Maps stack traces of a bundle to its sources: `main.js:48213:11` becomes
+ * Maps stack traces of a bundle to its sources: `app.js:48213:11` becomes
  * `libs/internal/storage/replica/src/flush/flusher.ts:88:5`.
  *
  * Node's `--enable-source-maps` does the same, but keeps every map in memory from startup, which costs 54 to

@@ -1,5 +1,4 @@
 /** The entry point of every main program: wires up configuration, logs, metrics, readiness and lifecycle. */
-import { setMaxListeners } from 'node:events';
 import { isLoopback, toFault, type Clock, type Fault } from '@ringwatch/kernel';
 import type { z } from 'zod';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -42,16 +41,11 @@ export interface StartProcessOptions<S extends ConfigSchema> extends LoadConfigO
   readonly events?: NodeJS.EventEmitter;
 }
 
-/** Older Node versions warn of a leak when over ten tasks, such as partitions, share an `AbortSignal`. */
-const LIMITS_ABORT_LISTENERS = Number.parseInt(process.versions.node, 10) < 24;
-const LISTENERS_MAX = 1_024;
-
 /** Loads the configuration (exits 78 where it is invalid), prints it redacted, and listens for signals. */
 export function startProcess<S extends ConfigSchema>(
   options: StartProcessOptions<S>,
 ): ServiceProcess<z.output<S>> {
   const { name, schema, shutdownDeadlineMs, clock, exit, logFd, events } = options;
-  if (LIMITS_ABORT_LISTENERS) setMaxListeners(LISTENERS_MAX);
   const config = loadConfig(options);
   const network = config as NetworkConfig;
   const { logLevel, access: rules, accessStaleMaxMs: staleMaxMs } = network;

@@ -5,7 +5,6 @@ import { runInNewContext } from 'node:vm';
 
 /** Above this a full collection takes too long to be worth it. */
 const COLLECTED_HEAP_BYTES_MAX = 128 * 1024 * 1024;
-const NODE_MAJOR = Number.parseInt(process.versions.node, 10);
 /** Objects that keep their hidden classes alive. */
 const retained = new Set<object>();
 
@@ -39,9 +38,7 @@ export function preferMemory(): void {
 
 /** Reverses {@link preferMemory}. */
 export function enableCompilers(): void {
-  for (const flag of ['--no-optimize-for-size', '--opt']) setFlagsFromString(flag);
-  // Maglev is off by default in older V8 versions.
-  if (NODE_MAJOR >= 24) setFlagsFromString('--maglev');
+  for (const flag of ['--no-optimize-for-size', '--opt', '--maglev']) setFlagsFromString(flag);
 }
 
 /**
@@ -55,19 +52,13 @@ export function enableCompilers(): void {
  *   reports in the old generation too, which makes long reads 50% slower.
  * - A function must run ten times longer before TurboFan compiles it. Maglev's code serves periodic tasks
  *   and rules well, and compiling them again costs about as much as running them.
- * - On Node 24, the collections of an idle thread keep the hidden classes that have no objects. Otherwise a
- *   pause between queries discards their optimized code, and the next ones take up to twice as long.
  */
 export function preferSpeed(): void {
   retainTickClass();
   setFlagsFromString('--heap-growing-percent=100');
   setFlagsFromString('--no-allocation-site-pretenuring');
-  // Older V8 versions print a warning for these flags, or lack Maglev.
-  if (NODE_MAJOR < 24) return;
   setFlagsFromString('--external-memory-accounted-in-global-limit');
   setFlagsFromString('--invocation-count-for-turbofan=30000');
-  // Later versions lack this flag.
-  if (NODE_MAJOR === 24) setFlagsFromString('--no-memory-reducer-favors-memory');
 }
 
 /**

@@ -4,12 +4,9 @@
 
 /** Like `JSON.stringify(value)`, but preserves -0. `value` must be plain data without `toJSON` or cycles. */
 export function jsonText(value: unknown): string {
+  // A replacer is slow, and the browsers that only encode requests may lack `JSON.rawJSON`.
   if (!holdsNegativeZero(value)) return JSON.stringify(value);
-  // Node.js 20 lacks `JSON.rawJSON`, so the containers on the path to each -0 are encoded here.
-  if (typeof value === 'number') return '-0';
-  if (Array.isArray(value)) return `[${Array.from(value, (item) => jsonText(item ?? null)).join(',')}]`;
-  const fields = Object.entries(value as object).filter(([, field]) => field !== undefined);
-  return `{${fields.map(([key, field]) => `${JSON.stringify(key)}:${jsonText(field)}`).join(',')}}`;
+  return JSON.stringify(value, (_key, item: unknown) => (Object.is(item, -0) ? JSON.rawJSON('-0') : item));
 }
 
 function holdsNegativeZero(value: unknown): boolean {

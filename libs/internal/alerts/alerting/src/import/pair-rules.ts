@@ -89,14 +89,16 @@ export function pairRules(
       const own = traits(rule);
       return own && JSON.stringify([file, rule.name, rule.isRecording, own]);
     };
-    const byId = groupBy(candidates, (rule) => {
+    const byId = Map.groupBy(candidates, ([, rule]) => {
       if (movesFrom === undefined) return idOf(rule, rule.file);
       const mayMove = rule.file !== undefined && scope[movesFrom]?.(rule.file) === true;
       return mayMove ? idOf(rule, undefined) : undefined;
     });
+    // Rules without an id take no part in this pass.
+    byId.delete(undefined);
     const needsSameFile = !adopts && movesFrom === undefined;
     for (const [source, rule] of open) {
-      const match = byId.get(idOf(rule, needsSameFile ? rule.file : undefined))?.shift();
+      const [match] = byId.get(idOf(rule, needsSameFile ? rule.file : undefined))?.shift() ?? [];
       if (match === undefined) continue;
       pairs.set(source, match);
       open.delete(source);
@@ -105,21 +107,6 @@ export function pairRules(
     if (open.size === 0 || candidates.size === 0) break;
   }
   return { pairs, unpaired: [...candidates.values()] };
-}
-
-function groupBy(
-  candidates: ReadonlyMap<StoredRule, Rule>,
-  idOf: (rule: Rule) => string | undefined,
-): Map<string | undefined, StoredRule[]> {
-  const groups = new Map<string | undefined, StoredRule[]>();
-  for (const [stored, rule] of candidates) {
-    const id = idOf(rule);
-    if (id === undefined) continue;
-    const members = groups.get(id) ?? [];
-    members.push(stored);
-    groups.set(id, members);
-  }
-  return groups;
 }
 
 function selectorTextsOf({ expression, broken }: Rule): string[] {

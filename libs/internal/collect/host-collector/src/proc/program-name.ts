@@ -1,5 +1,5 @@
 /**
- * Names the program of a process whose own name is that of its main thread, as in Node.js 24 and later.
+ * Names the program of a process whose own name is that of its main thread, as in Node.js.
  * A command line may contain secrets, so the name has only the executable and the path of a script.
  */
 import { basename } from 'node:path';

@@ -1,5 +1,4 @@
 /** Runs a check once, within its timeout. */
-import { setMaxListeners } from 'node:events';
 import type { FetchOptions } from '../fetch-exposition.ts';
 import type { Exposition } from '../parse-response.ts';
 import type { Check, Target } from '../target.ts';
@@ -8,9 +7,6 @@ import { checkHttp } from './check-http.ts';
 import { Observation } from './observation.ts';
 import { openConnection } from './open-connection.ts';
 import { formatProbeMetrics } from './probe-metrics.ts';
-
-/** A run has up to two sockets for each of its 11 requests. */
-const ABORT_LISTENERS_MAX = 32;
 
 /** A failed check has metrics too. `checkFailure` is its cause and an explanation. */
 export async function runCheck(
@@ -23,7 +19,6 @@ export async function runCheck(
   const isHttp = url.protocol.startsWith('http');
   const observation = new Observation();
   const end = new AbortController();
-  setMaxListeners(ABORT_LISTENERS_MAX, end.signal);
   const abort = (): void => end.abort();
   const startMs = clock.monotonicMs();
   const cancelTimer = clock.after(target.timeoutMs, abort);

@@ -4,7 +4,6 @@
  * 1. Jobs with equal sources share one discovery. A reload keeps the unchanged jobs and discoveries.
  * 2. No source waits for another, and a replaced source passes its targets on (inherited-targets.ts).
  */
-import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import { toFault, type Clock } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
@@ -79,7 +78,6 @@ export class JobManager {
     if (known !== undefined) return known;
     const running: RunningSource = { config: source, stop: new AbortController() };
     const { signal } = running.stop;
-    setMaxListeners(0, signal);
     this.#sources.set(key, running);
     const onChange = (found: SourceState): void => {
       if (signal.aborted || isDeepStrictEqual(found, running.found)) return;

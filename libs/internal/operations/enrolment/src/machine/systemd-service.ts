@@ -42,7 +42,7 @@ export function installService(node: string, starts: boolean): void {
   const privatePaths = [dirname(token), config, token, authority, proxy].filter((path) => existsSync(path));
   run('chmod', '-R', 'u=rwX,go=rX', program);
   if (!canServiceRun(node))
-    throw refusal(`the user ${SERVICE} cannot run ${node}; install Node.js 20.19 or later for all users`);
+    throw refusal(`the user ${SERVICE} cannot run ${node}; install Node.js 26 or later for all users`);
   run('chmod', '755', dirname(config));
   run('chown', `root:${SERVICE}`, ...privatePaths);
   run('chmod', 'u=rwX,g=rX,o=', ...privatePaths);

@@ -77,7 +77,7 @@ export class Enrolment {
   findRuntime(): string {
     const { runtimeFile } = this.#options;
     if (runtimeFile !== undefined) return runtimeFile;
-    const detail = 'this server offers no Node.js; install Node.js 20.19 or later on the machine';
+    const detail = 'this server offers no Node.js; install Node.js 26 or later on the machine';
     throw new Fault('failed_precondition', detail, { reason: 'joins_off' });
   }
 

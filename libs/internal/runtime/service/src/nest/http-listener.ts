@@ -33,7 +33,6 @@ import { faultOfFastify } from './fault-filter.ts';
 import { queryRefusal, type QueryParameters } from './query-parameters.ts';
 import { RequestTimeouts } from './request-timeouts.ts';
 import { GuardedRoutes, needOfToken, type GuardedRoute, type RouteRights } from './route-rights.ts';
-import { upgradeFilterOptions } from './upgrade-filter.ts';
 
 export interface HttpListenerOptions extends HealthSources, ConnectionsOptions {
   readonly clock: Clock;
@@ -86,14 +85,13 @@ export class HttpListener {
     this.#options = options;
     this.#routes = new GuardedRoutes(options.rights);
     this.#queryParameters = { ...options.queryParameters };
-    const serverOptions = { ...SERVER_OPTIONS, ...upgradeFilterOptions() };
     this.adapter = new FastifyAdapter({
       bodyLimit: options.bodyBytesMax ?? BODY_BYTES_MAX,
       trustProxy: false,
       requestIdHeader: false,
       ...(options.https === undefined
-        ? { http: serverOptions }
-        : { https: { ...serverOptions, ...httpsOptions(options.https) } }),
+        ? { http: SERVER_OPTIONS }
+        : { https: { ...SERVER_OPTIONS, ...httpsOptions(options.https) } }),
       requestTimeout: SERVER_OPTIONS.requestTimeout,
       clientErrorHandler: (error: NodeJS.ErrnoException, socket: Socket) => {
         if (this.#timeouts.shouldClose(error, socket)) socket.destroy();

@@ -3,7 +3,6 @@
  * or reaches no server while no other read succeeds, or when reads stay slow. New reads then fail at once,
  * until a probe in the background gets a prompt response. Reads in flight keep their own deadlines.
  */
-import { setMaxListeners } from 'node:events';
 import { Semaphore, sleep, type Clock, type Fault } from '@ringwatch/kernel';
 import type { ByteRange } from '../format/part.ts';
 import { bucketUnreachable, isUnreachable } from './bucket-fault.ts';
@@ -92,7 +91,6 @@ export class ReadBreaker {
   /** A failure ends the remaining requests of this read. */
   #readWithin(limitMs: number, name: string, ranges: readonly ByteRange[]): Promise<Uint8Array[]> {
     const requests = new AbortController();
-    setMaxListeners(Infinity, requests.signal);
     return new Promise((resolve, reject) => {
       const fail = (error: Error): void => {
         reject(error);

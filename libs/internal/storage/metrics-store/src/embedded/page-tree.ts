@@ -137,9 +137,7 @@ export class PageTree {
       const until = Math.min(SLICE_BYTES, from + size - done);
       const slice = this.#pages.getBinaryFast([window, hostId, sliceAt(offset + done)]);
       if (slice === undefined || slice.length < until) return undefined;
-      // lmdb reuses one large buffer and overrides its `length`. `Buffer.copy` of Node 20 trusts that length
-      // and then copies the whole buffer, so the bytes are copied from an exact view.
-      page.set(slice.subarray(from, until), done);
+      slice.copy(page, done, from, until);
       done += until - from;
     }
     return page;
