@@ -1,4 +1,5 @@
 import { governHeaps, preferMemory, readConfigFile, runService, startProcess } from '@ringwatch/service';
+import { trustMachineCas } from '@ringwatch/tls';
 import type { Agent } from './agent.ts';
 import { agentConfig } from './config.ts';
 import { endProcess } from './end-process.ts';
@@ -6,6 +7,7 @@ import { startAgent } from './start-agent.ts';
 
 let agent: Agent | undefined;
 const exit = (code: number): void => endProcess(code, agent?.stuck === true);
+trustMachineCas();
 const file = await readConfigFile(agentConfig);
 // The agent runs on every host, so it minimizes memory and does not wake between reports.
 const service = startProcess({

@@ -1,5 +1,7 @@
+import { trustMachineCas } from '@ringwatch/tls';
 import { appendExamples, PROCESS_COMMANDS } from './process-commands.ts';
 
+trustMachineCas();
 const words = process.argv.slice(2);
 // A process prints its own help.
 const isProcessHelp = words[0] === 'help' && PROCESS_COMMANDS.has(words[1] ?? '');

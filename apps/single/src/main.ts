@@ -2,9 +2,11 @@ import { agentConfig, endProcess, startAgent, type Agent } from '@ringwatch/agen
 import { brokerConfig, startBroker } from '@ringwatch/broker/internal';
 import { configSyncConfig, startConfigSync } from '@ringwatch/config-sync/internal';
 import { governHeaps, preferSpeed, SharedProcess, takeHostedApps } from '@ringwatch/service';
+import { trustMachineCas } from '@ringwatch/tls';
 import { gatewayConfig, openGateway } from '@ringwatch/visualization-gateway/internal';
 
 preferSpeed();
+trustMachineCas();
 let agent: Agent | undefined;
 const shared = new SharedProcess(takeHostedApps(), {
   exit: (code) => endProcess(code, agent?.stuck === true),

@@ -43,6 +43,7 @@ import {
 import { EXIT } from '@ringwatch/operator-client';
 import { checkReceiversFile } from '@ringwatch/receivers';
 import { describeBuild, readMemoryLimit, releaseMemory, unknownVariableWarnings } from '@ringwatch/service';
+import { trustMachineCas } from '@ringwatch/tls';
 import { readSkipVariable } from '../skip-variable.ts';
 import { shareProcess } from './single-plan.ts';
 
@@ -59,6 +60,7 @@ const PARENT_CHECK_MS = 500;
 export async function launch(invocation: Invocation): Promise<void> {
   // The system keeps running when the reader of its output leaves (`| head`, a closed terminal).
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  trustMachineCas();
   const parent = process.ppid;
   const { bundle } = invocation;
   const read = readOptions(invocation);
@@ -88,7 +90,7 @@ export async function launch(invocation: Invocation): Promise<void> {
     options.single ? shareProcess(plan, process.env, !(await isBlankFile(targetsFileIn(data)))) : plan,
     data,
     ({ app, args }) => [process.execPath, ...preload, mainOf(fileURLToPath(bundle), app), ...args],
-    { ...inherited, ...(await secured?.trustVariables(process.env)) },
+    inherited,
     services,
   );
   const stop = (): void => void supervisor.stop(0);

@@ -104,7 +104,7 @@ export class SourceClient {
       if (error instanceof Fault) throw error;
       const { message, code } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
       const remedy = /CERT|UNABLE_TO_VERIFY/.test(code ?? '')
-        ? '; name its CA in NODE_EXTRA_CA_CERTS'
+        ? '; install its CA on this machine, or name it in NODE_EXTRA_CA_CERTS'
         : '; check that Prometheus runs';
       throw this.#fault('unavailable', path, `${message || code}${remedy}`);
     }

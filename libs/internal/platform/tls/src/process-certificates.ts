@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net';
-import tls, { type Server, type TlsOptions, type TLSSocket } from 'node:tls';
+import type { Server, TlsOptions, TLSSocket } from 'node:tls';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { CertificateSet } from './certificate-set.ts';
 import { Certificates } from './certificates.ts';
+import { trustClusterCa } from './default-cas.ts';
 import { toHttpsContext } from './https-context.ts';
 import { memberAt, peerRefusal } from './mutual-tls.ts';
 import { ROLES, type Role, type TlsMember } from './tls-member.ts';
@@ -29,11 +30,9 @@ export interface HttpsOptions {
   readonly memberAt: (socket: Socket) => TlsMember | undefined;
 }
 
-/** The default CAs. A named import of this function would fail to link before Node 22.15. */
-const DEFAULT_CAS = tls.getCACertificates?.('default') ?? [];
-
 /**
  * Opens a process's certificates and reports their expiry as metrics and, once renewal is due, in `/readyz`.
+ * The cluster's CA joins the default CAs of the process's TLS clients, such as Consul's and Redis's.
  * @returns undefined without a folder.
  * @throws {Fault} `failed_precondition` if they are unusable, `invalid_argument` if they are for another
  *   role.
@@ -54,12 +53,8 @@ export function processCertificates(
     throw new Fault('invalid_argument', detail, { reason: 'certificate_of_another_role' });
   }
   lifecycle.on('close', 'certificates', () => certificates.close());
-  if (tls.setDefaultCACertificates === undefined) {
-    const remedy = `NODE_EXTRA_CA_CERTS names a file with that CA, such as ${folder}/ca.pem`;
-    logger.info({}, `Node ${process.version} trusts the cluster's CA for Redis and Consul only if ${remedy}`);
-  }
-  trust(certificates.current);
-  certificates.onRenewed(trust);
+  trustClusterCa(certificates.current.context.ca);
+  certificates.onRenewed(({ context }) => trustClusterCa(context.ca));
   metrics.gauge(
     'certificate_expiry_timestamp_seconds',
     'Expiry time of the certificate chain of this process, in Unix seconds',
@@ -89,11 +84,6 @@ export function processCertificates(
     };
   });
   return certificates;
-}
-
-/** Adds the cluster's CA to the defaults of this process's TLS clients, such as Consul's and Redis's. */
-function trust({ context }: CertificateSet): void {
-  tls.setDefaultCACertificates?.([...DEFAULT_CAS, context.ca]);
 }
 
 /**

@@ -114,16 +114,6 @@ export class SecuredSystem {
     }
   }
 
-  /** Node 20 can trust a further CA only through this variable, which names a single file. */
-  async trustVariables(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
-    const { authorityFile } = this.secrets;
-    const given = env['NODE_EXTRA_CA_CERTS'];
-    if (!given || !existsSync(given)) return { NODE_EXTRA_CA_CERTS: authorityFile };
-    const combined = join(this.#options.data, 'secrets', 'trusted.pem');
-    await replaceFile(combined, `${readFileSync(authorityFile, 'utf8')}\n${readFileSync(given, 'utf8')}`);
-    return { NODE_EXTRA_CA_CERTS: combined };
-  }
-
   /** The values of the CLI's flags with these names. */
   get operatorFlags(): { readonly certificates: string; readonly tokenFile: string } {
     return { certificates: this.#folderOf(OPERATOR.name), tokenFile: this.secrets.operatorTokenFile };

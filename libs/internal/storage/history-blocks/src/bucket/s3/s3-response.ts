@@ -76,7 +76,7 @@ export function responseFault(response: S3Response): Fault {
 export function connectionFault(host: string, error: unknown): Fault {
   const { code, message } = error as NodeJS.ErrnoException;
   const remedy = /CERT|SIGNATURE/.test(code ?? '')
-    ? "check the server's certificate, or name its CA in NODE_EXTRA_CA_CERTS"
+    ? "check the server's certificate, install its CA on this machine, or name it in NODE_EXTRA_CA_CERTS"
     : 'check the endpoint, the server and the network';
   return bucketUnreachable(`the request to ${host} failed (${code ?? message}); ${remedy}`, error);
 }
