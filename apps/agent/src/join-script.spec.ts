@@ -57,12 +57,20 @@ test.each(['8.17.0', '20.19.0', '25.9.0'])("the server's Node replaces Node %s",
 });
 
 const GLIBC = '#!/bin/sh\necho "$0: version \'GLIBC_2.28\' not found (required by $0)" >&2\nexit 1\n';
+/** Fails as glibc's loader does. */
+const needing = (library: string): string =>
+  `#!/bin/sh\necho "$0: error while loading shared libraries: ${library}: ` +
+  'cannot open shared object file: No such file or directory" >&2\nexit 127\n';
 const INSTALL = `install Node.js 26 or later for ${PLATFORM}, and run the command again\nexit 69`;
 
 test.each([
   ['another architecture', WORKING, `Linux-s390:${'0'.repeat(64)}`, `is for Linux-s390; ${INSTALL}`],
   ['another dynamic loader', '#!/lib/absent-loader.so\n', undefined, `another C library); ${INSTALL}`],
   ['a newer C library', GLIBC, undefined, "does not run here (version 'GLIBC_2.28' not found"],
+  ['no libatomic', needing('libatomic.so.1'), undefined, 'install the package libatomic1 (libatomic on'],
+  ['no libstdc++', needing('libstdc++.so.6'), undefined, 'install the package libstdc++6 (libstdc++ on'],
+  ['no libgcc', needing('libgcc_s.so.1'), undefined, 'install the package libgcc-s1 (libgcc on'],
+  ["a library of the server's distribution", needing('libnode.so.147'), undefined, `directory); ${INSTALL}`],
   ['no offer', WORKING, '', `the server offers none; ${INSTALL}`],
   [
     'another checksum',

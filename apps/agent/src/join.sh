@@ -25,6 +25,11 @@ refuse() {
   exit "$1"
 }
 
+# Names the package of a missing library: $1 on Debian and Ubuntu, and $2 on RPM systems.
+refuse_without() {
+  refuse 69 "the server's needs a missing library; install the package $1 ($2 on Fedora and RHEL), and run the command again"
+}
+
 [ -n "$offer" ] || refuse 69 "the server offers none; $install"
 [ "${offer%:*}" = "$platform" ] || refuse 69 "the server's is for ${offer%:*}; $install"
 
@@ -45,6 +50,10 @@ if ! failure=$(LC_ALL=C "$folder/node" -e "$is_recent" 2>&1); then
   case $failure in
     *'ermission denied'*)
       refuse 69 "programs cannot run in ${folder%/*}; export TMPDIR with a folder that is not mounted noexec" ;;
+    # Another copy of Node.js would need the same library.
+    *'libatomic.so.1: cannot open'*) refuse_without libatomic1 libatomic ;;
+    *'libstdc++.so.6: cannot open'*) refuse_without libstdc++6 libstdc++ ;;
+    *'libgcc_s.so.1: cannot open'*) refuse_without libgcc-s1 libgcc ;;
     # The shell reports a missing dynamic loader as a missing program.
     *"$folder/node: "*'not found' | *"$folder/node: No such file or directory")
       cause='it needs another C library' ;;

@@ -8,9 +8,10 @@ import {
   type JoinedAgent,
   type SavedFlags,
 } from '@ringwatch/enrolment/machine';
-import { Fault, toFault } from '@ringwatch/kernel';
+import { toFault } from '@ringwatch/kernel';
 import { systemClock as clock } from '@ringwatch/kernel/system';
 import { readConfigFile } from '@ringwatch/service';
+import { trustMachineCas } from '@ringwatch/tls';
 import { agentConfig, findLabelProblem } from './config.ts';
 
 const EXIT_CODES: Readonly<Record<string, number>> = { invalid_argument: 64, unavailable: 69 };
@@ -18,11 +19,10 @@ const EXIT_CODES: Readonly<Record<string, number>> = { invalid_argument: 64, una
 /** The temporary folder of the running Node program, if `join.sh` has downloaded it. */
 const download = process.env['RINGWATCH_JOIN_DOWNLOAD'];
 
-async function readFlags(path: string): Promise<SavedFlags> {
+async function readFlags(path: string): Promise<{ flags: SavedFlags; problem: string | undefined }> {
   const file = await readConfigFile(agentConfig, [], { RINGWATCH_CONFIG: path });
-  const [problem] = file?.faults ?? [];
-  if (problem !== undefined) throw new Fault('invalid_argument', problem, { reason: 'join_usage' });
-  return Object.fromEntries(Array.from(file?.entries ?? [], ([name, { texts }]) => [name, texts]));
+  const flags = Object.fromEntries(Array.from(file?.entries ?? [], ([name, { texts }]) => [name, texts]));
+  return { flags, problem: file?.faults[0] };
 }
 
 async function join(): Promise<JoinedAgent> {
@@ -42,6 +42,8 @@ async function join(): Promise<JoinedAgent> {
   }
 }
 
+// An HTTPS proxy may have a certificate of the company's CA.
+trustMachineCas();
 const { lines, foreground } = await join().catch((error: unknown) => {
   const { code, detail } = toFault(error);
   console.error(`ringwatch: cannot join: ${detail}`);

@@ -68,7 +68,7 @@ export function scrapeFields() {
 
 export type ScrapeConfig = z.output<z.ZodObject<ReturnType<typeof scrapeFields>>>;
 
-/** Samples have their own folder, so they never displace reports, and older agents ignore them. */
+/** Samples have their own folder, so they never displace reports. */
 export function sampleFolderOf(dataDir: string): string {
   return join(dataDir, 'sample-buffer');
 }

@@ -175,6 +175,28 @@ test("a machine without Node.js joins with the server's", async () => {
   await expect.poll(() => statusOf('bare-1'), SOON).toBe('online');
 });
 
+test('a saved command keeps a newer agent with its Node.js and flags, unless it may downgrade', async () => {
+  const manifest = join(root, 'bare/package/package.json');
+  const config = join(root, 'bare/agent.yaml');
+  const offered = readFileSync(manifest, 'utf8');
+  const flags = readFileSync(config, 'utf8');
+  const newer = JSON.stringify({ ...JSON.parse(offered), version: '99.0.0' });
+  writeFileSync(manifest, newer);
+  appendFileSync(config, 'flag-of-99: true\n');
+  const command = `${savedCommand()} --no-start --dir bare`;
+
+  const output = await shell(command);
+  expect(output).toContain('kept the agent 99.0.0');
+  expect(output).toContain(`to start it later: '${join(root, 'bare/package/node')}' `);
+  expect(readFileSync(manifest, 'utf8')).toBe(newer);
+  expect(readFileSync(config, 'utf8')).toContain('flag-of-99: true');
+
+  expect(await shell(`${command} --allow-downgrade`)).toContain('unknown key "flag-of-99"');
+  writeFileSync(config, flags);
+  expect(await shell(`${command} --allow-downgrade`)).toContain('had already joined');
+  expect(readFileSync(manifest, 'utf8')).toBe(offered);
+});
+
 test('a clone with another host id is degraded, and a second join repairs it', async () => {
   const config = join(root, 'clone/agent.yaml');
   await shell(`mkdir clone && cp -r agent/package agent/agent.* agent/ca.pem clone`);

@@ -90,20 +90,46 @@ function findSameKey(bundle: string, authority: string): string | undefined {
   });
 }
 
+/** Returns the version of the agent in `installed` if it is newer than that of the package in `source`. */
+export function findNewerVersion(installed: string, source: string): string | undefined {
+  const version = readVersion(installed);
+  const offered = readVersion(source);
+  if (version === undefined || offered === undefined) return undefined;
+  return version.localeCompare(offered, 'en', { numeric: true }) > 0 ? version : undefined;
+}
+
+/** Returns undefined for a missing or damaged program, which a join repairs. */
+function readVersion(program: string): string | undefined {
+  if (!existsSync(join(program, 'main.js'))) return undefined;
+  try {
+    const { version } = JSON.parse(readFileSync(join(program, 'package.json'), 'utf8')) as {
+      version: string;
+    };
+    return /^\d+\.\d+\.\d+/.exec(version)?.[0];
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the path of the Node program that was installed with the agent, if any. */
+export function findNodeCopy(program: string): string | undefined {
+  const copy = join(program, NODE_FILE);
+  return existsSync(copy) ? copy : undefined;
+}
+
 /**
  * Replaces the installed program with the package that is running.
  * @param node a Node program to install with it.
  * @returns the path of that program's copy.
  */
 export function installProgram(source: string, destination: string, node?: string): string | undefined {
-  const copy = join(destination, NODE_FILE);
   const isInstalled = existsSync(destination) && realpathSync(source) === realpathSync(destination);
-  if (isInstalled && node === undefined) return existsSync(copy) ? copy : undefined;
+  if (isInstalled && node === undefined) return findNodeCopy(destination);
   const next = `${destination}.next`;
   rmSync(next, { recursive: true, force: true });
   cpSync(source, next, { recursive: true });
   if (node !== undefined) cpSync(node, join(next, NODE_FILE));
   rmSync(destination, { recursive: true, force: true });
   renameSync(next, destination);
-  return node === undefined ? undefined : copy;
+  return findNodeCopy(destination);
 }

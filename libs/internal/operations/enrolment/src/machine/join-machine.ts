@@ -1,10 +1,15 @@
-/** Enrols this machine and installs its agent. A further join upgrades and repairs that agent. */
+/**
+ * Enrols this machine and installs its agent. A further join upgrades and repairs that agent. A saved command
+ * may be older than the agent, so it keeps a newer program.
+ */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { quoteShell } from '@ringwatch/kernel/text';
 import {
   adoptAgent,
+  findNewerVersion,
+  findNodeCopy,
   installProgram,
   pathsIn,
   readIfPresent,
@@ -32,8 +37,8 @@ export interface JoinContext {
   /** The running Node program. A downloaded one is deleted after the join. */
   readonly node: { readonly path: string; readonly isDownloaded: boolean };
   readonly clock: Clock;
-  /** Reads an `agent.yaml` as the agent does. @throws {Fault} if the agent would refuse the file. */
-  readonly readFlags: (path: string) => Promise<SavedFlags>;
+  /** Reads an `agent.yaml` as the agent does. `problem` is the reason for which it would refuse the file. */
+  readonly readFlags: (path: string) => Promise<{ flags: SavedFlags; problem: string | undefined }>;
   /** Returns the reason for which the agent or the brokers would refuse these `NAME=VALUE` pairs. */
   readonly findLabelProblem: (labels: readonly string[]) => string | undefined;
 }
@@ -48,15 +53,20 @@ export interface JoinedAgent {
 /** @throws {Fault} with a message for the user. */
 export async function joinMachine(options: JoinOptions, context: JoinContext): Promise<JoinedAgent> {
   const { folder, starts } = options;
-  const { source, node } = context;
+  const { node } = context;
   checkLabels(options.labels, '--label', context);
   const paths = folder === undefined ? SERVICE_PATHS : pathsIn(folder);
   if (folder === undefined) prepareService();
   const formerFolder = await adoptAgent(options.trialFolders, paths, options.authority);
-  const lines = await configureAgent(paths, options, context);
+  const newer = options.allowsDowngrade ? undefined : findNewerVersion(paths.program, context.source);
+  const lines = await configureAgent(paths, options, context, newer !== undefined);
+  if (newer !== undefined)
+    lines.push(`kept the agent ${newer}, which is newer than this command's; --allow-downgrade replaces it`);
   // The service's user cannot reach a program in a private home folder, such as that of nvm.
   const copiesNode = node.isDownloaded || (folder === undefined && !canServiceRun(node.path));
-  const nodeCopy = installProgram(source, paths.program, copiesNode ? node.path : undefined);
+  const source = newer === undefined ? context.source : paths.program;
+  const keptNode = newer === undefined ? undefined : findNodeCopy(paths.program);
+  const nodeCopy = keptNode ?? installProgram(source, paths.program, copiesNode ? node.path : undefined);
   if (folder === undefined) {
     installService(nodeCopy ?? node.path, starts);
     lines.push(
@@ -80,11 +90,16 @@ async function configureAgent(
   paths: AgentPaths,
   options: JoinOptions,
   context: JoinContext,
+  keepsNewerAgent: boolean,
 ): Promise<string[]> {
   const { url, authority, proxyVariables, labels } = options;
   const { clock } = context;
   const previous = readIfPresent(paths.config);
-  const saved = previous === undefined ? {} : await context.readFlags(paths.config);
+  const file = previous === undefined ? undefined : await context.readFlags(paths.config);
+  // A newer agent may have flags that this program does not know.
+  if (file?.problem !== undefined && !keepsNewerAgent)
+    throw new Fault('invalid_argument', file.problem, { reason: 'join_usage' });
+  const saved = file?.flags ?? {};
   if (labels.length === 0) checkLabels(saved['label'] ?? [], `the labels in ${paths.config}`, context);
   const admission = await obtainToken({
     client: new JoinClient(url, authority, proxyVariables, clock),

@@ -21,6 +21,7 @@ Enrols this machine at the ringwatch server of URL, installs the agent and start
   --systemd          install and start the service ringwatch-agent; needs root
   --dir DIR          without --systemd, the agent's folder (default: ~/.local/share/ringwatch-agent)
   --no-start         do not start the agent
+  --allow-downgrade  replace an installed agent even if it is newer
 
 The join and the agent use the proxy in HTTPS_PROXY, unless NO_PROXY has the server.
 Run the command again to upgrade the agent. A machine that has joined needs no valid join token.`;
@@ -41,6 +42,7 @@ export interface JoinOptions {
   /** For a systemd service, the default folders in which the agent may have run in a terminal before. */
   readonly trialFolders: readonly string[];
   readonly starts: boolean;
+  readonly allowsDowngrade: boolean;
 }
 
 /** @throws {Fault} `invalid_argument`. */
@@ -68,6 +70,7 @@ export function parseJoinOptions(args: readonly string[], env: NodeJS.ProcessEnv
     folder: isService ? undefined : resolve(values.dir ?? ownFolder),
     trialFolders: isService ? [ownFolder, ...listSudoFolders(env['SUDO_USER'])] : [],
     starts: values['no-start'] !== true,
+    allowsDowngrade: values['allow-downgrade'] === true,
   };
 }
 
@@ -92,6 +95,7 @@ function readArguments(args: readonly string[]) {
     systemd: { type: 'boolean' },
     dir: { type: 'string' },
     'no-start': { type: 'boolean' },
+    'allow-downgrade': { type: 'boolean' },
     help: { type: 'boolean', short: 'h' },
   } as const;
   try {

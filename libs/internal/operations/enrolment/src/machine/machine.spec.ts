@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { expect, test } from 'vitest';
-import { adoptAgent, pathsIn, writePrivate } from './agent-files.ts';
+import { adoptAgent, findNewerVersion, pathsIn, writePrivate } from './agent-files.ts';
 import { choosePathFlags, findOwnBrokers, mergeSettings, recordGrantedBrokers } from './agent-flags.ts';
 import { parseJoinOptions } from './join-options.ts';
 import { withCommand } from './systemd-service.ts';
@@ -49,7 +49,7 @@ test("the operator's brokers stay, and the server's are updated", () => {
   expect(findOwnBrokers(text, { brokers: ['a:1', 'b:1'] })).toBeUndefined();
   expect(findOwnBrokers(text.replaceAll('\n', '\r\n'), { brokers: ['a:1', 'b:1'] })).toBeUndefined();
   expect(findOwnBrokers(text, { brokers: ['tunnel:1'] })).toEqual(['tunnel:1']);
-  // Release 0.4.0 writes no record.
+  // A file may lack the record.
   expect(findOwnBrokers('brokers: ["old:1"]\n', { brokers: ['old:1'] })).toBeUndefined();
 });
 
@@ -87,4 +87,22 @@ test("the service runs this machine's Node with the unit's own arguments", () =>
   expect(withCommand(unit, ['/opt/100% node', '/opt/main.js'])).toContain(
     '[Service]\nExecStart="/opt/100%% node" "/opt/main.js" --config /etc/ringwatch/agent.yaml\n',
   );
+});
+
+test.each([
+  ['{"version":"0.10.0"}', '0.10.0'],
+  ['{"version":"1.0.0"}', '1.0.0'],
+  ['{"version":"0.9.2"}', '0.9.2'],
+  ['{"version":"0.9.1"}', undefined],
+  ['{"version":"0.8.30"}', undefined],
+  ['{"version":', undefined],
+  ['{}', undefined],
+])('a package of 0.9.1 finds in the manifest %s the newer version %s', (manifest, newer) => {
+  const writeProgram = (text: string): string => {
+    const program = mkdtempSync(join(tmpdir(), 'ringwatch-program-'));
+    writeFileSync(join(program, 'main.js'), '');
+    writeFileSync(join(program, 'package.json'), text);
+    return program;
+  };
+  expect(findNewerVersion(writeProgram(manifest), writeProgram('{"version":"0.9.1"}'))).toBe(newer);
 });

@@ -95,14 +95,14 @@ test('the commands of earlier releases find their packages, up to the limit', as
   const first = await upgrade(1);
   await upgrade(1);
   const second = await upgrade(2);
-  // Commands of release 0.4.0 have no id.
-  expect(download()).toBe('package');
+  expect(download()).toBe('release 2');
   expect(download(first)).toBe('release 1');
   expect(download(second)).toBe('release 2');
   expect(download('../agent')).toBe('release 2');
   for (let release = 3; release <= EARLIER_PACKAGES_MAX + 1; release++) await upgrade(release);
   expect(download(first)).toBe('release 1');
-  expect(download()).toBe(`release ${EARLIER_PACKAGES_MAX + 1}`);
+  await upgrade(EARLIER_PACKAGES_MAX + 2);
+  expect(download(first)).toBe(`release ${EARLIER_PACKAGES_MAX + 2}`);
 });
 
 test('invalid access rules are never rewritten', async () => {

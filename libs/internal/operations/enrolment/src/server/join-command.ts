@@ -53,7 +53,7 @@ export function formatJoinCommand({ url, fingerprint, checksum, runtime, token }
   ].join('\n');
 }
 
-/** Returns the token of a join command of this or an earlier release. */
+/** Returns the token of a saved join command. */
 export function extractJoinToken(command: string): string | undefined {
   return new RegExp(String.raw`^${JOIN_TOKEN_VARIABLE}=(\S+)`, 'm').exec(command)?.[1];
 }

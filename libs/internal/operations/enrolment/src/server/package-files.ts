@@ -18,8 +18,6 @@ import { dirname, join } from 'node:path';
 export const EARLIER_PACKAGES_MAX = 4;
 const FOLDER = 'agent-packages';
 const ID_DIGITS = 12;
-/** Stands for the package of release 0.4.0, whose join commands request no id. */
-const WITHOUT_ID = 'without-id';
 
 /** Returns the id by which a join command requests the package with this SHA-256. */
 export function toPackageId(checksum: string): string {
@@ -29,13 +27,11 @@ export function toPackageId(checksum: string): string {
 /** Makes `archive` the content of `packageFile`. */
 export function storePackage(packageFile: string, archive: Buffer): void {
   const folder = join(dirname(packageFile), FOLDER);
-  // Release 0.4.0 does not create the folder.
-  const hasIds = existsSync(folder);
   mkdirSync(folder, { recursive: true });
   const previous = existsSync(packageFile) ? readFileSync(packageFile) : undefined;
   if (previous?.equals(archive)) return;
   if (previous !== undefined) {
-    const id = hasIds ? toPackageId(hash('sha256', previous)) : WITHOUT_ID;
+    const id = toPackageId(hash('sha256', previous));
     renameSync(packageFile, join(folder, `${id}.tgz`));
   }
   writeFileSync(packageFile, archive);
@@ -45,7 +41,8 @@ export function storePackage(packageFile: string, archive: Buffer): void {
 }
 
 /** Returns the file of the earlier package with this id, or else `packageFile`. */
-export function findPackage(packageFile: string, id: string = WITHOUT_ID): string {
+export function findPackage(packageFile: string, id: string | undefined): string {
+  if (id === undefined) return packageFile;
   const earlier = join(dirname(packageFile), FOLDER, `${id}.tgz`);
   return /^[\w-]+$/.test(id) && existsSync(earlier) ? earlier : packageFile;
 }
