@@ -7,6 +7,9 @@ import { caseCount } from '../../../tools/services/seeds.mjs';
 import { HashRing, MEMBERS_MAX, WEIGHT_MAX, type RingMember } from './hash-ring.ts';
 import { xxh32 } from './xxh32.ts';
 
+const LOADER = new URL('../../../tools/load-sources.ts', import.meta.url);
+const SOURCE_FLAGS = [`--import=${LOADER.href}`, '--conditions=@ringwatch/source'];
+
 const golden = JSON.parse(readFileSync(new URL('../testdata/ring.json', import.meta.url), 'utf8')) as {
   members: RingMember[];
   replicas: Record<string, string[]>;
@@ -86,7 +89,7 @@ describe('determinism', () => {
       const keys = ${JSON.stringify(Object.keys(golden.replicas))};
       const sets = keys.map((key) => [key, ring.replicasOf(key, 3).map((member) => member.id)]);
       console.log(JSON.stringify(Object.fromEntries(sets)));`;
-    const argv = ['--conditions=@ringwatch/source', '--input-type=module', '-e', program];
+    const argv = [...SOURCE_FLAGS, '--input-type=module', '-e', program];
     expect(JSON.parse(execFileSync(process.execPath, argv, { encoding: 'utf8' }))).toEqual(golden.replicas);
   });
 });

@@ -2,6 +2,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 
+const LOADER = new URL('../../../../../tools/load-sources.ts', import.meta.url);
+const SOURCE_FLAGS = [`--import=${LOADER.href}`, '--conditions=@ringwatch/source'];
+
 const index = new URL('index.ts', import.meta.url).href;
 
 test('a process is killed even if its main thread is blocked in a native call', async () => {
@@ -14,7 +17,7 @@ test('a process is killed even if its main thread is blocked in a native call', 
     setInterval(() => undefined, 1_000);
     process.stdout.write('up');
   `;
-  const args = ['--conditions=@ringwatch/source', '--input-type=module', '-e', program];
+  const args = [...SOURCE_FLAGS, '--input-type=module', '-e', program];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   await once(child.stdout, 'data');
   child.kill('SIGTERM');
@@ -38,7 +41,7 @@ test('a pause of the whole process does not use up its shutdown deadline', async
     setInterval(() => undefined, 1_000);
     process.kill(process.pid, 'SIGTERM');
   `;
-  const args = ['--conditions=@ringwatch/source', '--input-type=module', '-e', program];
+  const args = [...SOURCE_FLAGS, '--input-type=module', '-e', program];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   await once(child.stdout, 'data');
   setTimeout(() => child.kill('SIGCONT'), 6_500);

@@ -7,6 +7,9 @@ import { Lifecycle } from './lifecycle.ts';
 import { Readiness } from './readiness.ts';
 import { EXIT_UNAVAILABLE, runService } from './start-process.ts';
 
+const LOADER = new URL('../../../../../tools/load-sources.ts', import.meta.url);
+const SOURCE_FLAGS = [`--import=${LOADER.href}`, '--conditions=@ringwatch/source'];
+
 const EXAMPLE = fileURLToPath(new URL('../testdata/example-process.ts', import.meta.url));
 
 interface Line {
@@ -21,7 +24,7 @@ async function run(
   env: Record<string, string>,
   onLine: (line: Line, kill: () => void) => void,
 ) {
-  const child = spawn(process.execPath, ['--conditions=@ringwatch/source', EXAMPLE, ...argv], {
+  const child = spawn(process.execPath, [...SOURCE_FLAGS, EXAMPLE, ...argv], {
     env: { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...env },
   });
   const lines: Line[] = [];
