@@ -3,9 +3,8 @@
 const NODE_MAJOR_MIN = 26;
 
 if (parseInt(process.versions.node, 10) < NODE_MAJOR_MIN) {
-  console.error(
-    `ringwatch needs Node.js ${NODE_MAJOR_MIN} or later, and ${process.execPath} is ${process.versions.node}: ` +
-      'install a current version from https://nodejs.org',
-  );
+  const problem = `${process.execPath} is ${process.versions.node}`;
+  const remedy = 'install a current version from https://nodejs.org';
+  console.error(`ringwatch needs Node.js ${NODE_MAJOR_MIN} or later, and ${problem}: ${remedy}`);
   process.exit(1);
 }

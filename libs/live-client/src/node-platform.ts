@@ -1,4 +1,4 @@
-/** Node.js uses the `ws` package, because the built-in WebSocket accepts no CA and hides why an upgrade failed. */
+/** Node.js uses the `ws` package, because the built-in WebSocket accepts no CA. */
 import { WebSocket } from 'ws';
 import type { OpenSocket, Platform } from './ports.ts';
 

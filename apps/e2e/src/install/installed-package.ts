@@ -36,7 +36,7 @@ export interface RunningSystem {
   stop(): Promise<void>;
 }
 
-/** The environment of a user's shell: no program of the workspace, and no variable of npm, Nx or the tests. */
+/** The environment of a user's shell: without the programs and variables of npm, Nx and the tests. */
 export function userEnvironment(): NodeJS.ProcessEnv {
   const isOurs = /^(NX_|RINGWATCH_|NODE_COMPILE_CACHE|NODE$|VITEST|FORCE_COLOR|INIT_CWD|npm_)/;
   // A user may configure the way to the registry in the environment.

@@ -1,6 +1,6 @@
 /**
- * The CAs that an outgoing connection trusts unless it names its own: Node's, the machine's and the cluster's.
- * A connection with the option `ca`, such as one between members, trusts none of them.
+ * The CAs that an outgoing connection trusts unless it names its own: Node's, the machine's and the
+ * cluster's. A connection with the option `ca`, such as one between members, trusts none of them.
  *
  * Both functions change the whole thread, so only ringwatch's own programs call them. A public library never
  * does.
@@ -21,8 +21,8 @@ let publicCas: readonly string[] | undefined;
  * Makes this thread trust the CAs in OpenSSL's default locations, or in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
  * Every entry point that opens connections calls it, also that of a worker thread.
  *
- * Loading the CAs takes about 100 ms and 7 MB per thread, and most threads never need them. It therefore waits
- * for the first such connection. Every TLS client, `fetch` included, calls `tls.createSecureContext`.
+ * Loading the CAs takes about 100 ms and 7 MB per thread, and most threads never need them. They therefore
+ * load for the first connection without `ca`. Every TLS client, even `fetch`, passes through this hook.
  */
 export function trustMachineCas(): void {
   if (isHooked) return;
