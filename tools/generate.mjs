@@ -1,4 +1,4 @@
-// Generates the protocol's code, the references of flags, commands, errors, breaks and built-in rules, the
+// Generates the protocol's code, the references of flags, commands, errors and built-in rules, the
 // lists of known variables and flags, the HTTP response types, and the rules and dashboard in monitoring/.
 // `--check` writes nothing and fails when a file differs.
 import { execFileSync } from 'node:child_process';
@@ -6,7 +6,6 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { breakingChangesPage, changedExportsPage } from './breaks-reference.ts';
 import { cliPage } from './cli-reference.ts';
 import { configurationPage, flagsModule, readConfiguration, variablesModule } from './configuration.ts';
 import { errorsPage } from './error-reference.ts';
@@ -87,8 +86,6 @@ async function derivedFiles() {
     [join(root, 'docs/reference/flags.md'), configurationPage(read)],
     [join(root, 'docs/reference/cli.md'), await cliPage()],
     [join(root, 'docs/reference/errors.md'), await errorsPage()],
-    [join(root, 'docs/reference/breaking-changes.md'), breakingChangesPage()],
-    [join(root, 'docs/internals/changed-exports.md'), changedExportsPage()],
     [join(root, 'libs/internal/runtime/service/src/config/app-variables.ts'), variablesModule(read)],
     [join(root, 'libs/internal/operations/deployment/src/gen/app-flags.ts'), flagsModule(read)],
     [responseTypesPath, await responseTypesModule()],

@@ -117,7 +117,7 @@ describe('the task graph', { tags: ['full'] }, () => {
   test('of the system tests has the build of every library', async () => {
     const graph = await readTaskGraph('typecheck', 'e2e');
     const builds = listLibraries(root).map((folder) => `${basename(folder)}:build`);
-    for (const task of ['e2e:e2e', 'e2e:typecheck', 'compatibility:typecheck'])
+    for (const task of ['e2e:e2e', 'e2e:typecheck'])
       expect(graph[task]).toEqual(expect.arrayContaining(builds));
   });
 

@@ -1,23 +1,9 @@
-/** The `record` target: writes the reports of a release. */
+/** The `record` target: replaces the baseline with the surface of a built checkout, by default this one. */
+import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { parseArgs } from 'node:util';
-import { CHECKOUT, recordBehaviour, recordSurface } from './release.ts';
+import { BASELINE, CHECKOUT, readSurface, selectDocumented } from './surface.ts';
 
-const EXIT_USAGE = 64;
-const USAGE = `usage: nx run compatibility:record -- NAME [CHECKOUT] [--only-behaviour]
-
-Records the surface and behaviour of CHECKOUT (an absolute path; default: this checkout) as release NAME.
-Build the checkout first: nx run-many -t build bundle`;
-
-const { positionals, values } = parseArgs({
-  allowPositionals: true,
-  options: { 'only-behaviour': { type: 'boolean', default: false } },
-});
-const [name = '', checkout = CHECKOUT, ...extra] = positionals;
-if (!/^\w[\w.-]*$/.test(name) || extra.length > 0) {
-  console.error(USAGE);
-  process.exit(EXIT_USAGE);
-}
-if (!values['only-behaviour']) await recordSurface(name, resolve(checkout));
-await recordBehaviour(name, resolve(checkout));
-console.log(`recorded apps/compatibility/releases/${name}`);
+const checkout = resolve(process.argv[2] ?? CHECKOUT);
+const items = selectDocumented(checkout, await readSurface(checkout));
+writeFileSync(BASELINE, `${items.join('\n')}\n`);
+console.log(`recorded ${items.length} items in ${BASELINE}`);
