@@ -114,7 +114,10 @@ export function hostTraitsOf({ key, isolation }: Pick<Rule, 'key' | 'isolation'>
   return isolation === 'hosts' ? HOST_TRAITS.get(key) : undefined;
 }
 
-/** The names that release 0.4.0 reserved for built-in rules. */
+/**
+ * A stored rule with one of these keys is an edit of the built-in rule, whatever its group. The pattern must
+ * not grow, because users' stored rules may have any other key.
+ */
 const RESERVED_KEY = /^Ringwatch|^Host(?:Offline|DiskNearlyFull|DiskFullWithinADay|MemoryLow)$/;
 
 /** Returns true for the key of a built-in rule that a user's rule may have had first. */

@@ -3,7 +3,7 @@ import { latest, MINUTE, PROCESS, worstOf, type Definition } from './definition.
 export const CONFIGURATION: readonly Definition[] = [
   {
     name: 'RingwatchCertificateExpiring',
-    // Processes of earlier releases lack the second metric.
+    // A short-lived certificate is always within 14 days of its expiry, so its renewal must be due too.
     expression:
       `${latest('certificate_expiry_timestamp_seconds')} - time() < 14 * 86400 ` +
       `unless ${latest('certificate_renewal_due_timestamp_seconds')} > time()`,

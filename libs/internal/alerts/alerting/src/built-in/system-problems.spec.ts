@@ -37,20 +37,32 @@ test('the alerts of a rule past the tenth are counted', () => {
   ]);
 });
 
-test('a rule that release 0.2.0 lacks is a warning and no problem', () => {
+test('a rule that is not listed as a problem is a warning', () => {
   expect(problemsOf('RingwatchHistoryLost', [FIRING])).toEqual([]);
   expect(problemsOf('RingwatchHistoryLost', [FIRING], listSystemWarnings)).toEqual([
     'RingwatchHistoryLost: s0',
   ]);
 });
 
-test('the failure of a rule that release 0.4.0 lacks is a warning and no problem', () => {
-  const about = (rule: string) => ({ ...FIRING, labels: { rule } });
-  const states = [about('HostServiceFailed'), about('HostMemoryLow'), about('Own')];
-  const key = 'RingwatchRuleTruncated';
-  expect(problemsOf(key, states)).toEqual([`${key}: s1`, `${key}: s2`]);
-  expect(problemsOf(key, states, listSystemWarnings)).toEqual([`${key}: s0`]);
+const failureOf = (rule: string) => [{ ...FIRING, labels: { rule } }];
+
+test.each([
+  ['a critical alert', 'RingwatchNoLeader'],
+  ['a problem of ringwatch', 'RingwatchCertificateExpiring'],
+  ["the alerts of a user's rule", 'Own'],
+])('a failure that hides %s is a problem', (_, rule) => {
+  expect(problemsOf('RingwatchRuleFailing', failureOf(rule))).toEqual(['RingwatchRuleFailing: s0']);
+  expect(problemsOf('RingwatchRuleFailing', failureOf(rule), listSystemWarnings)).toEqual([]);
 });
+
+test.each(['HostMemoryLow', 'HostServiceFailed'])(
+  'a failure that hides the warnings of %s is a warning',
+  (rule) => {
+    const key = 'RingwatchRuleTruncated';
+    expect(problemsOf(key, failureOf(rule))).toEqual([]);
+    expect(problemsOf(key, failureOf(rule), listSystemWarnings)).toEqual([`${key}: s0`]);
+  },
+);
 
 test('an alert that is held for an offline host is not listed', () => {
   expect(problemsOf('RingwatchTargetDown', [{ ...FIRING, annotations: { data_missing: 'x' } }])).toEqual([]);

@@ -2,7 +2,7 @@
 import type { RuleAlerts } from '@ringwatch/cluster';
 import { severityOfAlert, type Severity } from '@ringwatch/health';
 import { mayBeReportJob } from '@ringwatch/samples';
-import { BUILT_IN_RULES, isUnreservedKey } from '../built-in-rules.ts';
+import { BUILT_IN_RULES, builtInRule } from '../built-in-rules.ts';
 import { stateOf, type Alert } from '../rule-state.ts';
 import { DATA_MISSING } from '../rule.ts';
 
@@ -39,14 +39,21 @@ function listFiring(committed: CommittedAlerts, severity: Severity): string[] {
   return lines;
 }
 
-/**
- * Scripts depend on the exit status of `ringwatch health`. An alert that only lasts because its host is
- * offline is therefore not listed, and the failure of a rule that release 0.4.0 lacks is only a warning.
- */
+/** An alert that only lasts because its host is offline is not listed. */
 function severityOf(key: string, { labels, annotations }: Alert): Severity | undefined {
   if (!isSystemAlert(key, labels['job']) || DATA_MISSING in annotations) return undefined;
-  const isAboutNewRule = key.startsWith('RingwatchRule') && isUnreservedKey(labels['rule'] ?? '');
-  return isAboutNewRule ? 'warning' : severityOfAlert(key);
+  const isMinorFailure = key.startsWith('RingwatchRule') && hidesNoOutage(labels['rule'] ?? '');
+  return isMinorFailure ? 'warning' : severityOfAlert(key);
+}
+
+/**
+ * A failed rule hides its own alerts. That is only a warning if they are neither critical nor problems of
+ * ringwatch. A user's rule may guard anything, so its failure is a problem.
+ */
+function hidesNoOutage(failedKey: string): boolean {
+  const rule = builtInRule(failedKey);
+  if (rule === undefined) return false;
+  return rule.labels['severity'] !== 'critical' && severityOfAlert(failedKey) !== 'problem';
 }
 
 /** For a scraped machine, `HostOffline` replaces `RingwatchTargetDown`. */
