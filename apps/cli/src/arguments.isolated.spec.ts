@@ -21,11 +21,15 @@ function scratchFolder(): string {
 }
 
 describe('a broker argument', () => {
-  async function startBrokers(...names: string[]) {
+  async function startBrokers(...names: (string | undefined)[]) {
     const addresses: string[] = [];
-    const servers = await Promise.all(names.map((name) => serve(() => ({ name, ...clusterAt(addresses) }))));
+    const describeCluster = () => {
+      const cluster = clusterAt(addresses);
+      return { ...cluster, members: cluster.members.map((member, i) => ({ ...member, name: names[i] })) };
+    };
+    const servers = await Promise.all(names.map(() => serve(describeCluster)));
     addresses.push(...servers.map(({ address }) => address));
-    return { servers, addresses, run: (...words: string[]) => ringwatch('-b', `${addresses[0]}`, ...words) };
+    return { addresses, run: (...words: string[]) => ringwatch('-b', `${addresses[0]}`, ...words) };
   }
 
   test('is a process name, a URL, an address or an id prefix', async () => {
@@ -45,9 +49,10 @@ describe('a broker argument', () => {
     expect(JSON.parse(stdout)).toEqual({ healthy: true, problems: [], warnings: [] });
   });
 
-  test("is rejected if it is one broker's name and another's id prefix", async () => {
+  test("that is one broker's name and another's id prefix selects the name", async () => {
     const { run } = await startBrokers('bb', 'other');
-    expect((await run('leave', 'bb')).error?.message).toContain('bb matches 2 brokers');
+    const { stdout } = await run('weight', 'bb', '2', '--json');
+    expect(JSON.parse(stdout)).toMatchObject({ id: 'aaaaaaaa-0' });
   });
 
   test('names a stopped broker if the cluster has names, which tables and problems show', async () => {
@@ -66,9 +71,8 @@ describe('a broker argument', () => {
     expect(await run('health')).toContain(`node-1 (${stopped.address}) has been silent for 9 s`);
   });
 
-  test('that names a stopped broker of an older cluster is an error that lists its address', async () => {
-    const { servers, addresses, run } = await startBrokers('broker', 'broker-2');
-    await servers[1]?.close();
+  test('that matches no name is an error that lists the address of a member without a name', async () => {
+    const { addresses, run } = await startBrokers('broker', undefined);
     const { error } = await run('leave', 'broker-2');
     expect(error?.message).toContain(`name unavailable (${addresses[1]}, bbbbbbbb)`);
   });

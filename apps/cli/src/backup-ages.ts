@@ -6,7 +6,6 @@ import { ago } from './cluster-view.ts';
 
 const UNSCHEDULED = 'backup: none is scheduled; see --expect-every in ringwatch store backup --help';
 
-/** Returns '' for a broker of release 0.3.0, which does not list its backups. */
 export function formatBackups({ backups }: Pick<Cluster, 'backups'>): string {
   if (backups === undefined) return '';
   const lines = backups.schedules.map(({ destination, everyMs, ageMs, hasCompleted, isOverdue }) => {

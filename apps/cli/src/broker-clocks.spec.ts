@@ -12,9 +12,8 @@ test.each([DAY_MS, -DAY_MS])('a move is refused if the guarded time differs by %
   await expect(checkOwnClock(brokerAt(Date.now() + offsetMs), 'move')).rejects.toThrow('cannot move');
 });
 
-test('a move is allowed with equal clocks, and with a broker of an earlier release', async () => {
+test('a move is allowed with equal clocks', async () => {
   await expect(checkOwnClock(brokerAt(Date.now()), 'move')).resolves.toBeUndefined();
-  await expect(checkOwnClock({ ownClock: async () => undefined }, 'move')).resolves.toBeUndefined();
 });
 
 test('a hold is shown with its deadline', () => {

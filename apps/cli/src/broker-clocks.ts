@@ -24,10 +24,7 @@ export function readClocks(
   const requests = members.map(async (member): Promise<MemberClock> => {
     const broker = nameOf(members, member.id);
     try {
-      const clock = (await request(api.member(member))) as BrokerClock | undefined;
-      return clock === undefined
-        ? { broker, error: 'its release has no hold on deletion' }
-        : { broker, clock };
+      return { broker, clock: (await request(api.member(member))) as BrokerClock };
     } catch (error) {
       return { broker, error: (error as Error).message };
     }
@@ -38,7 +35,7 @@ export function readClocks(
 /** For commands that drop expired data by this machine's clock. @throws {Failure} if the broker disagrees. */
 export async function checkOwnClock(api: Pick<BrokerApi, 'ownClock'>, operation: string): Promise<void> {
   const clock = await api.ownClock();
-  if (clock === undefined || Math.abs(Date.now() - clock.guardedMs) <= ALLOWANCE_MS) return;
+  if (Math.abs(Date.now() - clock.guardedMs) <= ALLOWANCE_MS) return;
   throw new Failure(
     `cannot ${operation}: this machine's clock shows ${formatTime(Date.now())}, but the broker expires ` +
       `data as of ${formatTime(clock.guardedMs)}; correct the wrong clock, or see ringwatch clock`,

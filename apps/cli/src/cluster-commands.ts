@@ -29,7 +29,7 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
     .command('weight <broker> <weight>')
     .description("set a broker's share of partitions; with 0 it votes in none")
     .action(async (given: string, weight: string) => {
-      const { id } = await findMember(api(), await api().cluster(), given);
+      const { id } = findMember(await api().cluster(), given);
       await api().change(id, `weight/${weight}`);
       print({ id, weight: Number(weight) }, '');
     });
@@ -40,7 +40,7 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
     .action(async (given: string, state: string) => {
       if (state !== 'on' && state !== 'off')
         throw new Failure(`expected "on" or "off", got "${state}"`, EXIT.usage);
-      const { id } = await findMember(api(), await api().cluster(), given);
+      const { id } = findMember(await api().cluster(), given);
       await api().change(id, 'maintenance', state === 'off');
       if (state === 'off') return print({ id, inMaintenance: false }, '');
       await untilMoved(api(), ({ leader, partitions }) => {
@@ -54,7 +54,7 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
     .command('lead <partition> <broker>')
     .description("make one of a partition's voters its leader; it may give up another partition in exchange")
     .action(async (partition: string, given: string) => {
-      const { id } = await findMember(api(), await api().cluster(), given);
+      const { id } = findMember(await api().cluster(), given);
       await api().lead(partition, id);
       print({ partition: Number(partition), leader: id }, '');
     });
@@ -87,7 +87,7 @@ function addLifecycleCommands(program: Command, context: CommandContext): void {
     .option('--force', FORCE_LEAVE)
     .action(async (given: string, { force = false }: { readonly force?: boolean }) => {
       const cluster = await api().cluster();
-      await removeMember(cluster, await findMember(api(), cluster, given), force, context);
+      await removeMember(cluster, findMember(cluster, given), force, context);
     });
 
   program
@@ -149,7 +149,7 @@ function addMemberDeletion(program: Command, context: CommandContext): void {
     .action(async (given: string, flags: DeletionFlags & { readonly force?: boolean }) => {
       const { dryRun = false, yes = false, force = false } = flags;
       const cluster = await api().cluster();
-      const member = await findMember(api(), cluster, given);
+      const member = findMember(cluster, given);
       if (dryRun || !yes) {
         const plan = await api().plan(member.id, 'leave');
         const preview = planText(plan, cluster.members);

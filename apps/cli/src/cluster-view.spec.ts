@@ -49,13 +49,18 @@ test('members and partitions are printed as tables', () => {
 });
 
 test('a plan lists the moves and the unmet placement goals', () => {
-  const change = { partition: 7, add: ['dddd'], remove: ['aaaa'], lead: 'aabb' };
+  const change = { partition: 7, add: ['dddd'], remove: ['aaaa'], lead: 'aabb', bytes: 0 };
   expect(
-    planText({ changes: [change], limits: ['few_members'] })
+    planText({ changes: [change], limits: ['few_members'], bytes: 0, unmeasured: [] })
       .split('\n')
       .slice(1),
-  ).toEqual(['7          +dddd -aaaa  aabb', 'afterwards, some partitions have too few voters', '']);
-  expect(planText({ changes: [], limits: [] })).toBe('nothing moves\n');
+  ).toEqual([
+    '7          +dddd -aaaa  aabb',
+    'no data would be copied',
+    'afterwards, some partitions have too few voters',
+    '',
+  ]);
+  expect(planText({ changes: [], limits: [], bytes: 0, unmeasured: [] })).toBe('nothing moves\n');
 });
 
 test('a plan states the bytes to copy, and the partitions of unknown size', () => {

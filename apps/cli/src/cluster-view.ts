@@ -1,8 +1,8 @@
 /** Formats the state of a cluster as text. The functions are pure. */
-import { isReplaced, type ClusterPlan } from '@ringwatch/cluster';
+import { isReplaced } from '@ringwatch/cluster';
 import type { Cluster, ClusterLoad, ClusterMember } from '@ringwatch/contracts';
 import { nameOf as nameOfMember } from '@ringwatch/health';
-import { Failure, tableCell, type Recovery, formatBytes } from '@ringwatch/operator-client';
+import { Failure, tableCell, type Recovery, formatBytes, type MovePlan } from '@ringwatch/operator-client';
 import type { Build } from '@ringwatch/service';
 import { displayWidth } from './display-width.ts';
 
@@ -85,15 +85,8 @@ const LIMITS = {
   uneven: 'the shares of the brokers do not match their weights',
 } as const;
 
-/** A broker of an older release reports no sizes. */
-export interface Plan extends ClusterPlan {
-  readonly changes: readonly (ClusterPlan['changes'][number] & { readonly bytes?: number })[];
-  readonly bytes?: number;
-  readonly unmeasured?: readonly number[];
-}
-
-export function planText({ changes, limits, bytes, unmeasured = [] }: Plan, members: Members = []): string {
-  const rows = changes.map(({ partition, add, remove, lead, bytes: size = 0 }) => [
+export function planText({ changes, limits, bytes, unmeasured }: MovePlan, members: Members = []): string {
+  const rows = changes.map(({ partition, add, remove, lead, bytes: size }) => [
     String(partition),
     [...add.map((id) => `+${nameOf(members, id)}`), ...remove.map((id) => `-${nameOf(members, id)}`)].join(
       ' ',
@@ -101,12 +94,10 @@ export function planText({ changes, limits, bytes, unmeasured = [] }: Plan, memb
     lead === undefined ? '' : nameOf(members, lead),
     size === 0 ? '' : formatBytes(size),
   ]);
-  const head = [['partition', 'moves', 'leader', ...(bytes === undefined ? [] : ['size'])]];
-  const isEmpty = rows.length === 0 && (bytes ?? 0) === 0;
+  const head = [['partition', 'moves', 'leader', 'size']];
+  const isEmpty = rows.length === 0 && bytes === 0;
   const notes = [
-    ...(bytes === undefined || isEmpty
-      ? []
-      : [`${bytes === 0 ? 'no data' : `about ${formatBytes(bytes)}`} would be copied`]),
+    ...(isEmpty ? [] : [`${bytes === 0 ? 'no data' : `about ${formatBytes(bytes)}`} would be copied`]),
     ...(unmeasured.length === 0
       ? []
       : [`not counted, because no replica responded: ${unmeasured.join(', ')}`]),

@@ -10,7 +10,8 @@ async function run(line: string) {
   const server = await serve(({ pathname }, { method }): object => {
     if (method === 'POST') members = 1;
     if (pathname === '/api/v1/cluster') return clusterAt(Array<string>(members).fill(server.address));
-    if (method === 'GET' && pathname.endsWith('/leave')) return { changes: [], limits: [] };
+    if (method === 'GET' && pathname.endsWith('/leave'))
+      return { changes: [], limits: [], bytes: 0, unmeasured: [] };
     if (pathname.endsWith('/absent')) return { status: 404, reason: 'document_missing', detail: 'absent' };
     return { version: '1-7', value: { title: 'Web' }, documents: [RULE], moves: [], partitions: [] };
   });

@@ -16,7 +16,7 @@ const LIMITS: Readonly<Record<LimitUse['limit'], string>> = {
   cpu: "the main thread's core",
 };
 
-/** Unreachable brokers and older releases do not count. */
+/** Unreachable brokers do not count. */
 export function findFirstLimit(
   brokers: readonly { readonly name: string; readonly status: Status | undefined }[],
 ): FirstLimit | undefined {

@@ -48,7 +48,6 @@ export async function collectEvidence(
       ? probeKnownConfigSync(api, status)
       : probeGiven('config-sync', flags.configSync, flags),
   ]);
-  // A broker of an older release omits these fields.
   const { problems = [], warnings = [] } = status;
   const alerts = [...parseAlerts(problems, 'problem'), ...parseAlerts(warnings, 'warning')];
   const forgottenFlags = flags.data === undefined ? undefined : readLastStart(flags.data)?.forgotten;

@@ -1,7 +1,7 @@
 /** `ringwatch plan`: previews the moves of a join, a leave or a new weight. */
-import { EXIT, Failure, type BrokerApi } from '@ringwatch/operator-client';
+import { EXIT, Failure, type BrokerApi, type MovePlan } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
-import { planText, type Plan } from './cluster-view.ts';
+import { planText } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { findMember } from './find-member.ts';
 
@@ -30,14 +30,14 @@ export function addPlanCommand(program: Command, { api, print }: CommandContext)
     );
 }
 
-async function planJoin(broker: BrokerApi, flags: JoinFlags): Promise<Plan> {
+async function planJoin(broker: BrokerApi, flags: JoinFlags): Promise<MovePlan> {
   return (await broker.request(
     'GET',
     `cluster/join?${new URLSearchParams({ ...flags }).toString()}`,
-  )) as Plan;
+  )) as MovePlan;
 }
 
-async function planChange(broker: BrokerApi, given: string, weight: string | undefined): Promise<Plan> {
-  const { id } = await findMember(broker, await broker.cluster(), given);
+async function planChange(broker: BrokerApi, given: string, weight: string | undefined): Promise<MovePlan> {
+  const { id } = findMember(await broker.cluster(), given);
   return broker.plan(id, weight === undefined ? 'leave' : `weight/${encodeURIComponent(weight)}`);
 }

@@ -72,7 +72,7 @@ test('health on an isolated broker blames that broker, and suggests no recovery'
   ]);
 });
 
-test('status names the most used limit of any broker, and an older broker has none', async () => {
+test('status names the most used limit of any broker, and skips a broker that lists none', async () => {
   const addresses: string[] = [];
   const capacities = [undefined, [{ limit: 'cpu', used: 0.2 }], [{ limit: 'log', used: 1.25 }]];
   for (const capacity of capacities) {

@@ -181,7 +181,7 @@ async function describeLoad(api: BrokerApi): Promise<Description> {
 
 /** Readiness checks and alerts do not affect whether a broker can be stopped. */
 async function checkStop(api: BrokerApi, first: Cluster, brokerOrZone: string): Promise<Findings> {
-  const stopped = await findZoneOrMember(api, first, brokerOrZone);
+  const stopped = findZoneOrMember(first, brokerOrZone);
   const { cluster, brokenLinks } = await readViews(api, first);
   const problems = listProblems(cluster, stopped, brokenLinks).map((problem) => tableCell(problem));
   return { problems, warnings: [], hasAlertWarnings: false };

@@ -163,7 +163,6 @@ async function listRemaining({ broker, onProgress }: MoveOptions): Promise<strin
     return await listUnmovedHosts(broker);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    // Brokers before 0.4.0 lack the route.
     onProgress(`warning: cannot list the hosts that have only rollups, so they stay: ${error.message}`);
     return [];
   }

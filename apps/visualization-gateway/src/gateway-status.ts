@@ -32,7 +32,6 @@ export class GatewayStatus {
       brokers: {
         state,
         sinceMs,
-        since: sinceMs / 1_000,
         missing: [...missing],
         httpAddress: feed.httpAddress ?? null,
         queries: Object.fromEntries(

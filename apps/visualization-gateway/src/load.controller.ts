@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers } from '@nestjs/common';
 import { AlertClient } from '@ringwatch/broker-client/internal';
 import type { LoadRanking } from '@ringwatch/contracts/internal/load';
-import { Fault, toFault } from '@ringwatch/kernel';
+import { toFault } from '@ringwatch/kernel';
 import { brokerFault } from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
 import { LOAD_ROUTE, selectLoadView } from '@ringwatch/service/nest';
@@ -23,8 +23,5 @@ export class LoadController {
 }
 
 function throwForClient(error: unknown): never {
-  const fault = toFault(error);
-  if (fault.code !== 'unimplemented') throw brokerFault(fault);
-  const detail = 'cannot rank the load: the reachable brokers run a release before 0.4.0; upgrade them';
-  throw new Fault('unavailable', detail, { cause: fault, reason: 'broker_too_old' });
+  throw brokerFault(toFault(error));
 }

@@ -194,7 +194,7 @@ describe('REST', () => {
   });
 
   test('hosts are filtered by status and by several labels', async () => {
-    const { body } = await get('/api/v1/hosts?status=late&label=rack=r7&label=os:linux&limit=5');
+    const { body } = await get('/api/v1/hosts?status=late&label=rack=r7&label=os=linux&limit=5');
     expect(broker.asked).toMatchObject({
       status: HostStatus.LATE,
       labels: { rack: 'r7', os: 'linux' },

@@ -167,8 +167,8 @@ describe.each([
     expect(counts()).toEqual([1, 0, 0]);
   });
 
-  const expired = { what: 'history', to: 5, why: 'reports are kept for 15 days' };
-  const unavailable = { what: 'history', why: 'Redis is unavailable' };
+  const expired = { what: 'history', to: 5, why: 'reports are kept for 15 days', cause: 'expired' };
+  const unavailable = { what: 'history', why: 'Redis is unavailable', cause: 'unavailable' };
   test.each([
     { title: 'only expired data', missing: [expired], durationMs: 10, attempts: 1 },
     { title: 'expired and unavailable data', missing: [expired, unavailable], durationMs: 10, attempts: 3 },

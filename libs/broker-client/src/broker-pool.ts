@@ -252,7 +252,10 @@ function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
 }
 
-/** The broker was unreachable, is leaving, or is too old for the rpc. Such an attempt is not counted. */
+/**
+ * The broker was unreachable or is leaving, or a proxy before it does not route the rpc. Such an attempt is
+ * not counted.
+ */
 function didNotRun({ code, reason }: Fault): boolean {
   return reason === NO_CONNECTION || reason === 'leaving_cluster' || code === 'unimplemented';
 }

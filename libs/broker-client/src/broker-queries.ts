@@ -114,7 +114,7 @@ export class BrokerQueries {
   /**
    * Evaluates PromQL, or lists series, labels or metadata. `kind` defaults to `query`, an instant query.
    * @throws {Fault} `invalid_argument` for a syntax or type error, `failed_precondition` for an evaluation
-   * error, `out_of_range` past a limit, `unimplemented` if brokers are too old; and as {@link getMetrics}.
+   * error, `out_of_range` past a limit; and as {@link getMetrics}.
    */
   query(request: Partial<QueryRequest>, options?: QueryOptions): Promise<QueryResult> {
     return this.#pool.callAny(queryRpc(request), limitsOf(options, this.#queryDeadlineMs));
@@ -227,7 +227,7 @@ export class BrokerQueries {
 
   /**
    * Retires a host: it keeps its history, and raises no built-in alert until it reports again.
-   * @throws {Fault} as {@link deleteHost}, and `failed_precondition` before `ringwatch finalise`.
+   * @throws {Fault} as {@link deleteHost}.
    */
   retireHost(request: RetireHostRequest, options?: QueryOptions): Promise<RetireHostReply> {
     return this.#pool.callAny(unary('retireHost', request), limitsOf(options, this.#deadlineMs));

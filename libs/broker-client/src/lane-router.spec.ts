@@ -47,11 +47,11 @@ class Broker {
   isLeaderless = false;
   isForwarding = false;
 
-  static async start({ isOld = false } = {}): Promise<Broker> {
+  static async start({ isBehindProxy = false } = {}): Promise<Broker> {
     const broker = new Broker();
     const { server } = broker;
     server.addService(IngestServiceService, { push: broker.#push });
-    if (!isOld) server.addService(RoutingServiceService, { getLeaders: broker.#getLeaders });
+    if (!isBehindProxy) server.addService(RoutingServiceService, { getLeaders: broker.#getLeaders });
     const port = await new Promise<number>((resolve) => {
       server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_, bound) => resolve(bound));
     });
@@ -232,7 +232,7 @@ test('a broker that begins to forward causes one early request for the map', asy
 });
 
 test('a broker without the rpc receives every report', async () => {
-  const old = await Broker.start({ isOld: true });
+  const old = await Broker.start({ isBehindProxy: true });
   const { stream, sendUntil } = await start({ brokers: [old.address] });
   await sendUntil(() => old.reports.length >= 20, A, B);
   expect([stream.state.kind, stream.disconnects]).toEqual(['connected', 0]);

@@ -25,7 +25,7 @@ const REFRESH_MS = 20_000;
 const REFRESH_AFTER_LOSS_MS = 4_000;
 /** After the first of consecutive forwarded batches. */
 const REFRESH_AFTER_FORWARD_MS = 500;
-/** After an older broker, or a proxy, has refused the request. */
+/** After a broker has denied the request, or a proxy that routes only the ingest rpcs has refused it. */
 const REFRESH_AFTER_REFUSAL_MS = 300_000;
 
 export interface LaneRouterSettings extends LaneSettings {

@@ -142,7 +142,7 @@ describe('queries', () => {
   });
 
   test('fail after the last host if a page omitted an unreachable partition', async () => {
-    const missing = [{ what: 'recent', why: 'partition 3 has no reachable replica' }];
+    const missing = [{ what: 'recent', why: 'partition 3 has no reachable replica', cause: 'unreachable' }];
     const host = { firstSeenMs: 0, lastSeenMs: 0, intervalMs: 0, labels: {}, latestTimestamp: 1 };
     const hosts = [{ ...host, hostId: 'h0', status: HostStatus.ONLINE }];
     const completeness = { partial: true, missing, stalenessMs: 0 };
@@ -241,14 +241,17 @@ async function collect(
 }
 
 describe('subscribe', () => {
-  test('refuses the reports of an older broker that ignores a filter of samples', async () => {
-    const { address } = await brokerThat({ subscribe: (call) => call.write(reset(1)) });
+  test('skips the event that opens a stream of samples', async () => {
+    const opening: SubscribeEvent = { event: { $case: 'idle', value: { streamsSamples: true } } };
+    const { address } = await brokerThat({
+      subscribe: (call) => {
+        call.write(opening);
+        call.write(reset(1));
+      },
+    });
     const samples = { ...SampleFilter.decode(new Uint8Array()), scope: ['*'] };
     const events = subscribe({ brokers: [address], samples, signal: new AbortController().signal });
-    expect((await events.next()).value).toMatchObject({
-      kind: 'disconnected',
-      fault: { code: 'unimplemented' },
-    });
+    expect((await events.next()).value).toMatchObject({ kind: 'reset' });
     await events.return(undefined);
   });
 

@@ -145,7 +145,7 @@ export class PushConnection {
     this.#listener.onEnd(fault);
   }
 
-  /** Any response will do, also the `unimplemented` of an older broker. */
+  /** Any response will do, also the `unimplemented` of a proxy that does not route the rpc. */
   async #sendProbe(): Promise<void> {
     if (this.#isProbing) return;
     const [oldestBytes = 0] = this.#pendingBytes.values();

@@ -7,7 +7,7 @@ import { SelfReportClient } from './self-report-client.ts';
 const BATCH: Batch = { sequence: 1, schemas: [], reports: [] };
 const ACK: BatchAck = { sequence: 1, accepted: 1, duplicates: 0, late: 0, faults: [], applied: [] };
 
-/** Without a handler, the server lacks the service, like a broker of an older release. */
+/** Without a handler, the server lacks the service. */
 async function startBroker(store?: handleUnaryCall<Batch, BatchAck>): Promise<string> {
   const server = new Server();
   onTestFinished(() => server.forceShutdown());

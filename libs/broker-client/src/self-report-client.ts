@@ -1,4 +1,4 @@
-/** Sends the self-reports of a gateway or config-sync. Brokers of release 3ab8ab0 lack this service. */
+/** Sends the self-reports of a gateway or config-sync. */
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { SelfReportServiceClient, type Batch, type BatchAck } from '@ringwatch/contracts';
 import { CHANNEL_OPTIONS } from './channel.ts';

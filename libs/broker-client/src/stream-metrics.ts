@@ -86,6 +86,7 @@ export async function* streamMetrics(
       throw new Fault('unavailable', 'the broker ended the stream before its last event');
     } catch (error) {
       if (signal.aborted) throw cancelledFault(signal);
+      // A proxy before one broker may not route the rpc.
       const mayRetry = error instanceof Fault && (error.retryable || error.code === 'unimplemented');
       if (!mayRetry || ++failures >= Math.max(ATTEMPTS_MIN, brokers.length)) throw error;
     }

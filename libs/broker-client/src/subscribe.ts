@@ -50,10 +50,7 @@ export interface SubscribeOptions {
   readonly signal: AbortSignal;
   /** The cursors of an earlier subscription. A partition without a cursor starts with a reset. */
   readonly cursors?: readonly Cursor[];
-  /**
-   * Requests the matching samples of imported series instead of reports. A broker that cannot stream them
-   * causes a `disconnected` event with the code `unimplemented`.
-   */
+  /** Requests the matching samples of imported series instead of reports. */
   readonly samples?: SampleFilter;
   /** Default 5 s; brokers send at least an idle event each second. */
   readonly silenceMaxMs?: number;
@@ -132,8 +129,6 @@ class Connection {
   readonly #cursors: Map<number, Cursor>;
   /** The partitions whose last event was not the last part of its entry. */
   readonly #inEntry = new Set<number>();
-  /** True until the broker has confirmed a request for samples. */
-  #awaitsConfirmation: boolean;
 
   constructor(broker: string, cursors: Map<number, Cursor>, options: SubscribeOptions) {
     const { silenceMaxMs = SILENCE_MAX_MS, clock = systemClock, signal, samples } = options;
@@ -142,7 +137,6 @@ class Connection {
     this.#cursors = cursors;
     this.#silenceMaxMs = silenceMaxMs;
     this.#clock = clock;
-    this.#awaitsConfirmation = samples !== undefined;
     this.#client =
       options.createClient?.(broker, credentials) ??
       new MonitorServiceClient(broker, credentials, CHANNEL_OPTIONS);
@@ -168,10 +162,7 @@ class Connection {
       for (;;) {
         const next = await this.#withSilenceTimeout(messages.next());
         if (next.done === true) return;
-        if (this.#awaitsConfirmation) {
-          this.#confirmSamples(next.value);
-          continue;
-        }
+        if (opensSampleStream(next.value)) continue;
         const event = this.#decode(next.value);
         if (event !== undefined) yield event;
       }
@@ -185,14 +176,6 @@ class Connection {
     this.#call.cancel();
     this.#call.on('error', () => undefined); // The cancellation itself comes back as an error.
     this.#client.close();
-  }
-
-  /** @throws {Fault} `unimplemented` for an older broker, which ignores the filter and sends reports. */
-  #confirmSamples({ event }: SubscribeEvent): void {
-    this.#awaitsConfirmation = false;
-    if (event?.$case === 'idle' && event.value.streamsSamples === true) return;
-    const detail = `cannot subscribe to samples: broker ${this.#broker} does not stream them; upgrade it`;
-    throw new Fault('unimplemented', detail, { reason: 'samples_unsupported' });
   }
 
   /** Times out only while waiting for the broker, so a slow consumer does not cause a timeout. */
@@ -266,4 +249,9 @@ class Connection {
       return report;
     });
   }
+}
+
+/** The first event of a stream of samples has no position and no data. */
+function opensSampleStream({ event }: SubscribeEvent): boolean {
+  return event?.$case === 'idle' && event.value.streamsSamples === true;
 }

@@ -127,8 +127,8 @@ export class Connector {
     const ready = this.#upgrade.take();
     if (ready === undefined) return;
     this.#link?.close();
-    this.#link = ready.link;
-    this.table.attach(ready.link, ready.features);
+    this.#link = ready;
+    this.table.attach(ready);
     this.tracker.set({ transport: 'webtransport', quicUnavailable: undefined, quietSinceMs: undefined });
   }
 
@@ -164,9 +164,9 @@ export class Connector {
   }
 
   #onWelcome(link: Link, frame: Welcome): void {
-    const { intervalMs, backends, status: source, features = [] } = frame;
+    const { intervalMs, backends, status: source, features } = frame;
     this.#failures = 0;
-    this.table.attach(link, features);
+    this.table.attach(link);
     const { gateway, transport } = link;
     this.tracker.step('welcomed', {
       gateway,

@@ -55,7 +55,7 @@ export class Peer {
     this.sendText(encodeFrame(frame));
   }
 
-  welcome(features?: readonly string[], status: SourceStatus = LIVE): this {
+  welcome(features: readonly string[] = [], status: SourceStatus = LIVE): this {
     this.send({ type: 'welcome', serverTimeMs: 0, intervalMs: 1_000, backends: {}, status, features });
     return this;
   }

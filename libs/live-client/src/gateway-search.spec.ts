@@ -5,8 +5,7 @@ import { ALL_FEATURES, at, LIVE, Rig, type Peer } from './fake-gateways.suite.ts
 
 const STEP_MS = 250;
 const DOWN: SourceStatus = { ...LIVE, state: 'unavailable' };
-/** A gateway of release 0.3.0 does not count its unreachable partitions. */
-const PARTIAL: SourceStatus = { ...LIVE, partial: true, missing: ['partitions'] };
+const PARTIAL: SourceStatus = { ...LIVE, partial: true, missing: ['partitions'], unreachablePartitions: 1 };
 const lacking = (unreachablePartitions: number): SourceStatus => ({ ...PARTIAL, unreachablePartitions });
 
 type Statuses = Readonly<Record<string, SourceStatus | undefined>>;
@@ -68,7 +67,10 @@ test.for<[string, Statuses]>([
   ['all gateways are down', { a: DOWN, b: DOWN }],
   ['all gateways lack a partition', { a: lacking(1), b: lacking(1) }],
   ['the other gateway has vanished', { a: PARTIAL, b: undefined }],
-  ['its gateway has a host limit', { a: { ...PARTIAL, limited: { hosts: 1, total: 2 } }, b: LIVE }],
+  [
+    'its gateway has a host limit',
+    { a: { ...LIVE, partial: true, missing: ['hosts'], limited: { hosts: 1, total: 2 } }, b: LIVE },
+  ],
 ])('a client stays, and probes rarely, if %s', async ([, statuses]) => {
   const scene = new Scene(statuses);
   expect(await scene.run(60_000)).toBe('a');
@@ -131,7 +133,7 @@ const stallStream: Fault = async (library) => {
 };
 
 test.for<[string, Fault, string, PlantedBug]>([
-  ['a partial gateway', losePartition, 'a b', ['gateway-search.ts', 'DEFICIT_DOWN - 1', '0']],
+  ['a partial gateway', losePartition, 'a b', ['gateway-search.ts', '? unreachablePartitions', '? 0']],
   ['a silent WebSocket', silenceSocket, 'a a', ['connector.ts', 'mayHelp && !isRecurring', 'false']],
   ['a QUIC session with a stalled stream', stallStream, 'a a', ['quic-link.ts', 'frames.length > 0', 'true']],
 ])('%s is replaced within 4 s, but not with a planted bug', async ([, runFault, gateways, bug]) => {

@@ -136,9 +136,6 @@ export class GatewaySearch {
 }
 
 /** Ranks how much data a gateway lacks. Its host limit is a setting, and does not count. */
-function rankDeficit({ state, missing, limited, unreachablePartitions }: SourceStatus): number {
-  if (state !== 'live') return DEFICIT_DOWN;
-  // An older gateway sends no number, but one text for all partitions and one for its host limit.
-  const hasUnreachable = missing.length > (limited === undefined ? 0 : 1);
-  return unreachablePartitions ?? (hasUnreachable ? DEFICIT_DOWN - 1 : 0);
+function rankDeficit({ state, unreachablePartitions = 0 }: SourceStatus): number {
+  return state === 'live' ? unreachablePartitions : DEFICIT_DOWN;
 }

@@ -71,15 +71,6 @@ describe('resume', () => {
     expect(next.requests).toMatchObject([{ from: at(1) }]);
     expect(rig.events).toEqual(['snapshot', 'reports a@2 a@11']);
   });
-
-  test('a gateway without features gets no new field, and a reconnect is announced as a reset', async () => {
-    const rig = new Rig();
-    rig.listen({ hosts: { ids: ['a'] } }, 5_000);
-    rig.socket.welcome(ALL_FEATURES).snapshot(['a@1'], { position: at(1) });
-    const old = (await rig.reconnect()).welcome().snapshot(['a@3']);
-    expect(old.requests).toEqual([{ type: 'subscribe', id: old.id, hosts: { ids: ['a'] } }]);
-    expect(rig.events).toEqual(['snapshot a@1', 'reset no_position', 'snapshot a@3']);
-  });
 });
 
 describe('changes at run time', () => {

@@ -25,7 +25,7 @@ const REMEMBERED_SAMPLES = 200_000;
 export interface SubscribeOptions {
   /** Ends the subscription. The iterator then finishes without an error. */
   readonly signal?: AbortSignal | undefined;
-  /** At most one update per period, with the latest report of each host. Older gateways ignore it. */
+  /** At most one update per period, with the latest report of each host. */
   readonly everyMs?: number | undefined;
   /** The subscription pauses while this many reports are queued. Default: 20,000. */
   readonly queueReportsMax?: number | undefined;
@@ -58,7 +58,7 @@ export class LiveClient {
   /** @throws {Fault} `invalid_argument` for an invalid address or token. */
   constructor(options: LiveClientOptions) {
     this.#settings = resolveOptions(options);
-    this.#table = new SubscriptionTable(this.#settings.clock, (ended, fault) => this.#fail(ended, fault));
+    this.#table = new SubscriptionTable(this.#settings.clock);
     this.#tracker = new StateTracker(this.#settings.clock, () => this.#table.all);
     this.#connector = new Connector(this.#settings, this.#table, this.#tracker, {
       frame: (frame) => this.#onFrame(frame),
@@ -122,8 +122,7 @@ export class LiveClient {
   }
 
   /**
-   * Like {@link subscribe}, for the new samples of imported series. There is no snapshot. The iterator throws
-   * `unimplemented` if the gateway or its brokers are too old.
+   * Like {@link subscribe}, for the new samples of imported series. There is no snapshot.
    * @throws {Fault} `invalid_argument` for invalid filters or options.
    */
   subscribeSamples(filters: Filters = {}, options: SampleOptions = {}): SampleEvents {
@@ -206,7 +205,7 @@ export class LiveClient {
         checkRequest({}, everyMs);
         if (everyMs === subscription.everyMs) return;
         subscription.everyMs = everyMs;
-        if (this.state.features.includes('everyMs')) this.#table.renew(subscription);
+        this.#table.renew(subscription);
         this.#tracker.expectData();
       },
     };

@@ -10,15 +10,9 @@ const RETRY_MAX_MS = 300_000;
 /** A session that lasts this long resets the backoff. */
 const STABLE_AFTER_MS = 60_000;
 
-/** A QUIC link that has received `welcome`. */
-export interface ReadyLink {
-  readonly link: Link;
-  readonly features: readonly string[];
-}
-
 export class QuicUpgrade {
   #link: Link | undefined;
-  #ready: ReadyLink | undefined;
+  #ready: Link | undefined;
   #failures = 0;
   #notBeforeMs = -Infinity;
   #takenAtMs = Infinity;
@@ -42,7 +36,7 @@ export class QuicUpgrade {
     this.stop();
     const { clock, openSession } = this.settings;
     if (openSession === undefined) return 'this platform has no WebTransport';
-    if (!features.includes('webtransport') || !features.includes('resume')) return 'the gateway has QUIC off';
+    if (!features.includes('webtransport')) return 'the gateway has QUIC off';
     this.#cancelTimer = clock.after(Math.max(0, this.#notBeforeMs - clock.monotonicMs()), () => {
       this.#link = new QuicLink(gateway, this.settings, openSession, this.linkEvents);
     });
@@ -50,11 +44,11 @@ export class QuicUpgrade {
   }
 
   noteFrame(link: Link, frame: ServerFrame): void {
-    if (frame.type === 'welcome') this.#ready = { link, features: frame.features ?? [] };
+    if (frame.type === 'welcome') this.#ready = link;
   }
 
   /** Hands the link over to the caller if it is ready. */
-  take(): ReadyLink | undefined {
+  take(): Link | undefined {
     const ready = this.#ready;
     if (ready === undefined) return undefined;
     this.#link = this.#ready = undefined;

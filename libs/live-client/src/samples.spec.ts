@@ -4,21 +4,6 @@ import { ALL_FEATURES, at, Rig } from './fake-gateways.suite.ts';
 
 const FEATURES = [...ALL_FEATURES, 'samples'];
 
-test('an older gateway ends a subscription to samples with an error, and reports continue', async () => {
-  const rig = new Rig();
-  const samples = rig.client.subscribeSamples();
-  rig.listen();
-  rig.socket.welcome(ALL_FEATURES);
-  await rig.clock.advance(1);
-  await expect(samples.next()).rejects.toMatchObject({
-    code: 'unimplemented',
-    reason: 'samples_unsupported',
-  });
-  rig.socket.snapshot(['a@1']);
-  expect(rig.socket.requests).toHaveLength(1);
-  expect(rig.events).toEqual(['snapshot a@1']);
-});
-
 test('a refusal by the limit of the gateway is reported and retried', async () => {
   const rig = new Rig();
   const samples = rig.client.subscribeSamples();

@@ -6,7 +6,6 @@ import type { Subscription } from './subscription.ts';
 
 interface Attachment {
   readonly link: Link;
-  readonly features: readonly string[];
   readonly bucket: TokenBucket;
 }
 
@@ -17,11 +16,7 @@ export class SubscriptionTable {
   #lastId = 0;
   #cancelTimer = (): void => undefined;
 
-  /** @param onUnsupported ends a subscription that the connected gateway cannot serve. */
-  constructor(
-    private readonly clock: Clock,
-    private readonly onUnsupported: (subscription: Subscription, fault: Fault) => void,
-  ) {}
+  constructor(private readonly clock: Clock) {}
 
   get all(): Subscription[] {
     return [...this.#subscriptions];
@@ -63,10 +58,10 @@ export class SubscriptionTable {
   }
 
   /** Starts all subscriptions on a link that has received `welcome`. */
-  attach(link: Link, features: readonly string[]): void {
+  attach(link: Link): void {
     this.detach();
     const bucket = new TokenBucket(SUBSCRIBES_PER_SECOND, this.clock.monotonicMs(), SUBSCRIBES_BURST);
-    this.#attachment = { link, features, bucket };
+    this.#attachment = { link, bucket };
     this.#sendPending();
   }
 
@@ -85,30 +80,15 @@ export class SubscriptionTable {
   #sendPending(): void {
     this.#cancelTimer();
     if (this.#attachment === undefined) return;
-    const { link, features, bucket } = this.#attachment;
+    const { link, bucket } = this.#attachment;
     const nowMs = this.clock.monotonicMs();
     for (const subscription of this.#subscriptions) {
       if (subscription.wireId !== undefined || subscription.paused) continue;
-      if (!isSupported(subscription, features)) continue;
       if (!bucket.tryTake(1, nowMs)) {
         this.#cancelTimer = this.clock.after(Math.ceil(bucket.waitMs(nowMs, 1)), () => this.#sendPending());
         return;
       }
-      link.send(subscription.request(`s${++this.#lastId}`, features));
+      link.send(subscription.request(`s${++this.#lastId}`));
     }
-    // Ending a subscription may close the link, which the caller of this method still uses.
-    if (this.all.some((subscription) => !isSupported(subscription, features)))
-      this.#cancelTimer = this.clock.after(0, () => this.#endUnsupported(features));
   }
-
-  #endUnsupported(features: readonly string[]): void {
-    const detail = 'cannot subscribe to samples: the gateway does not stream them; upgrade it';
-    const fault = new Fault('unimplemented', detail, { reason: 'samples_unsupported' });
-    for (const subscription of this.all)
-      if (!isSupported(subscription, features)) this.onUnsupported(subscription, fault);
-  }
-}
-
-function isSupported({ decoder }: Subscription, features: readonly string[]): boolean {
-  return decoder.content === 'reports' || features.includes('samples');
 }

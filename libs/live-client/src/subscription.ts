@@ -38,7 +38,7 @@ export class Subscription<Event = unknown> {
   wireId: string | undefined;
   /** True while the consumer's queue is full. */
   paused = false;
-  /** True if the gateway applies `everyMs`. */
+  /** True if the last `subscribe` frame had `everyMs`. */
   isRateLimited = false;
   filters: Filters;
 
@@ -52,17 +52,17 @@ export class Subscription<Event = unknown> {
     this.filters = checkRequest(filters, everyMs);
   }
 
-  /** Assigns `id`, and returns the frame for a gateway with the given features. */
-  request(id: string, features: readonly string[]): SubscribeFrame {
+  /** Assigns `id`, and returns the frame that starts the subscription. */
+  request(id: string): SubscribeFrame {
     const { position } = this.decoder;
     this.wireId = id;
-    this.isRateLimited = this.everyMs > 0 && features.includes('everyMs');
+    this.isRateLimited = this.everyMs > 0;
     return {
       type: 'subscribe',
       id,
       ...this.filters,
       ...(this.decoder.content === 'samples' && { samples: true }),
-      ...(features.includes('resume') && (position === undefined ? { resumable: true } : { from: position })),
+      ...(position === undefined ? { resumable: true } : { from: position }),
       ...(this.isRateLimited && { everyMs: this.everyMs }),
     };
   }

@@ -161,14 +161,6 @@ test('that check finds a planted bug', { tags: ['full'] }, async () => {
   expect(await proposeInIsolation(planted.MultiRaft)).toEqual([]);
 });
 
-test('a peer that sends no receipts, as up to release 0.3.0, keeps its connections', async () => {
-  const Older = await plant(['peers/peer-acceptor.ts', 'this.#wantsReceipts ||= this.#isHandshaking;', '']);
-  const { connections, pass, replicate } = await startCluster([TcpTransport, Older, Older]);
-  await pass(10_000);
-  expect(await replicate()).toEqual(IDS);
-  expect(connections()).toHaveLength(12);
-});
-
 test.for<[PlantedBug, typeof checkMtuHole, RegExp]>([
   [
     ['peers/message-lane.ts', 'this.#progress.isStalled', 'false'],

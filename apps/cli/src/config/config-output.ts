@@ -47,14 +47,13 @@ function describeStore({ store, fault, held, unreadable, orphans = [] }: StoreSt
 }
 
 export function formatStatus(status: SyncStatus, consumers: readonly Consumer[]): string {
-  const { mode = 'dual', authority, copy, comparisons = 0, mismatches = 0, lagMs, drift } = status;
-  const lag = typeof lagMs === 'number' ? `${lagMs} ms` : 'unknown';
+  const { mode, authority, copy, comparisons, mismatches, lagMs, drift } = status;
   const lines = [
     `mode: ${mode}`,
     `source of truth: ${describeStore(authority)}`,
     ...(authority.carryOver === undefined ? [] : [`warning: ${authority.carryOver}`]),
     `copy: ${copy === null ? 'none' : describeStore(copy)}`,
-    ...(copy === null ? [] : [`comparisons: ${comparisons}, mismatches: ${mismatches}, lag: ${lag}`]),
+    ...(copy === null ? [] : [`comparisons: ${comparisons}, mismatches: ${mismatches}, lag: ${lagMs} ms`]),
     `drift: ${status.driftTotal === 0 ? 'none' : `${status.driftTotal} since config-sync started`}`,
     ...drift.map(({ atMs, id, what }) => `  ${formatTime(atMs)}  ${id}: ${what}`),
     consumers.length === 0 ? 'consumers: none has reported' : '',

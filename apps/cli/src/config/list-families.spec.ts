@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { listFamilies } from './list-families.ts';
 
 test.each([
-  ['family_unknown', 0, 0],
   ['consul_filtered', 1, 0],
   ['unavailable', 0, 1],
 ])(
@@ -19,8 +18,3 @@ test.each([
     expect(listed.unreadable).toHaveLength(gaps);
   },
 );
-
-test('buckets are left out if config-sync does not know the family', async () => {
-  const list = () => Promise.reject(new Failure('failed', EXIT.failed, 'family_unknown'));
-  expect(await listFamilies({ list }, ['buckets'])).toMatchObject({ families: [], unreadable: [] });
-});

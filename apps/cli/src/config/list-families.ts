@@ -7,7 +7,7 @@ export interface FamilyListings extends Listing {
   readonly warnings: readonly string[];
 }
 
-/** A role or a Consul policy that was written for an earlier release does not cover dashboards. */
+/** Dashboards have their own right and their own Consul prefix, which a role or a policy may lack. */
 const DENIALS = ['right_missing', 'consul_filtered', 'consul_forbidden'];
 
 /** Lists several families. Dashboards that cannot be read do not prevent listing the other families. */
@@ -22,12 +22,10 @@ export async function listFamilies(
       return await api.list(family);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      // A config-sync of release 0.2.0 has no buckets.
-      if (family === 'buckets' && error.reason === 'family_unknown') return undefined;
       if (family !== 'dashboards') throw error;
       const message = `cannot read the family dashboards: ${error.message}`;
       if (DENIALS.includes(error.reason ?? '')) warnings.push(message);
-      else if (error.reason !== 'family_unknown') gaps.push(message);
+      else gaps.push(message);
       return undefined;
     }
   };

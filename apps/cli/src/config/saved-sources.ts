@@ -96,6 +96,5 @@ async function readFiles(paths: readonly string[]): Promise<CollectedSource[]> {
 
 function describeFailure(name: string, error: unknown): UnavailableSource {
   if (!(error instanceof Failure)) throw error;
-  const isOlderRelease = error.reason === 'not_found';
-  return { name, fault: isOlderRelease ? 'it runs an earlier release' : error.message };
+  return { name, fault: error.message };
 }

@@ -50,7 +50,10 @@ test.each([
 test('the status shows drift, and escapes the text of consumers', () => {
   const authority = { store: 'consul' as const, fault: null, held: [], unreadable: [] };
   const drift = [{ id: 'routes/a', what: 'edited', atMs: 0 }];
-  const text = formatStatus({ authority, copy: null, drift, driftTotal: 1 }, [consumer('a', 'rejecting')]);
+  const counts = { driftTotal: 1, comparisons: 0, mismatches: 0, lagMs: 0 };
+  const text = formatStatus({ mode: 'dual', authority, copy: null, drift, ...counts }, [
+    consumer('a', 'rejecting'),
+  ]);
   expect(text).toContain('1970-01-01T00:00:00Z  routes/a: edited');
   expect(text).toContain(String.raw`rejects routes/a: bad\n\u001b[2J`);
 });

@@ -7,7 +7,7 @@ import {
   requestGateway,
   RESPONSE_MS_MAX,
   throwUnreachable,
-  UPGRADE_REMEDY,
+  ADDRESS_REMEDY,
 } from '../query/gateway-flag.ts';
 
 export type Host = Pick<
@@ -42,10 +42,8 @@ export async function listHosts(gateway: BrokerApi, filter: HostFilter): Promise
   for (const label of filter.label ?? []) parameters.append('label', label);
   const globs = filter.patterns.map((pattern) => compileGlob(pattern));
   const seenBefore = filter.silentFor === undefined ? Infinity : (Date.now() - filter.silentFor) / 1_000;
-  // An older broker ignores `kind`.
-  const isWanted = ({ hostId, lastSeen, kind, retiredAt }: Host): boolean =>
+  const isWanted = ({ hostId, lastSeen, retiredAt }: Host): boolean =>
     (filter.retired !== true || retiredAt !== undefined) &&
-    (filter.kind ?? kind) === kind &&
     lastSeen <= seenBefore &&
     (globs.length === 0 || globs.some((matches) => matches(hostId)));
   const [hosts, missing] = [[] as Host[], new Set<string>()];
@@ -84,5 +82,5 @@ async function get<R>(gateway: BrokerApi, path: string, query: URLSearchParams, 
   if (status === 200 && (body as R | undefined)?.[field] !== undefined) return body as R;
   if (reason === 'host_not_found') throw new Failure(`no host "${query.get('id')}"; see ringwatch hosts`);
   if (status !== 404 && detail !== undefined) throw gatewayFailure(status, detail);
-  throw new Failure(`the server returned status ${status} and no hosts; ${UPGRADE_REMEDY}`);
+  throw new Failure(`the server returned status ${status} and no hosts; ${ADDRESS_REMEDY}`);
 }

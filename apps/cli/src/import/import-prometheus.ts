@@ -58,9 +58,7 @@ export async function importPrometheus(
   const live = new LiveSeries(broker);
   const { source, member } = await openSource(live, url, flags);
   const routes = new BackupRoutes(broker);
-  const { retention, hasImportedRollups } = await routes.describe();
-  if (hasImportedRollups !== true)
-    throw new Failure('an import needs cluster version 8; upgrade all brokers and run ringwatch finalise');
+  const { retention } = await routes.describe();
   const target: ImportTarget = {
     writeSamples: (batch) => routes.backfill(batch),
     mergeRollups: (hostId, records) =>

@@ -8,8 +8,6 @@ type HaListing = BrokerResponses['listHaPairs'];
 
 const LIVE_MS = 300_000;
 const TIMEOUT_MS = 30_000;
-/** From a token with a host scope, and from a broker of release 0.2.0. */
-const UNLISTED_STATUSES = [403, 404];
 
 export class LiveSeries {
   constructor(private readonly broker: BrokerApi) {}
@@ -33,11 +31,11 @@ export class LiveSeries {
     return names as string[];
   };
 
-  /** Returns undefined if the broker does not list pairs for this client. */
+  /** Returns undefined for a token with a host scope, which may not list pairs. */
   async listPairs(): Promise<HaListing | undefined> {
     const { status, body } = await this.broker.get('/api/v1/ha-pairs', TIMEOUT_MS);
     if (status === 200) return body as HaListing;
-    if (UNLISTED_STATUSES.includes(status)) return undefined;
+    if (status === 403) return undefined;
     // The ordinary client waits out an election, and explains other failures.
     return (await this.broker.request('GET', 'ha-pairs')) as HaListing;
   }

@@ -1,6 +1,6 @@
 /**
- * Recovers a folder that release 0.4.0 has started without its Redis. That start left the history in Redis,
- * and began an embedded store. The move of that store into Redis joins both parts.
+ * Recovers a folder whose history is split: a start without its Redis has left the history in Redis, and
+ * begun an embedded store. The move of that store into Redis joins both parts.
  */
 import { BrokerApi, type GlobalFlags } from '@ringwatch/operator-client';
 import { awaitSwitch } from './await-switch.ts';

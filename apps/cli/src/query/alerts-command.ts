@@ -13,13 +13,11 @@ import {
   requestGateway,
   RESPONSE_MS_MAX,
   throwUnreachable,
-  UPGRADE_REMEDY,
+  ADDRESS_REMEDY,
   type GatewayFlags,
 } from './gateway-flag.ts';
 
-/** A gateway of release 0.2.0 returns only `results`. */
-type TestResponse = Pick<GatewayResponses['testReceivers'], 'results'> &
-  Partial<GatewayResponses['testReceivers']>;
+type TestResponse = GatewayResponses['testReceivers'];
 
 interface TestFlags {
   readonly strict?: boolean;
@@ -43,14 +41,10 @@ interface Rule {
   readonly alerts?: readonly Alert[];
 }
 
-interface Groups {
+interface RulesResponse {
   readonly groups?: readonly { readonly rules: readonly Rule[] }[];
-}
-
-interface RulesResponse extends Groups {
-  readonly data?: Groups;
   readonly warnings?: readonly string[];
-  readonly error?: string;
+  readonly detail?: string;
 }
 
 const SEVERITIES = ['critical', 'warning', 'info'];
@@ -82,11 +76,12 @@ export function addAlertsCommand(program: Command, context: CommandContext): voi
     .configureHelp({ showGlobalOptions: true })
     .action(async (name: string | undefined, flags: TestFlags, command: Command) => {
       const gateway = await gatewayOf(command.optsWithGlobals<GatewayFlags>(), api);
-      const {
-        results,
-        processes = [],
-        warnings = [],
-      } = await requestGateway<TestResponse>(gateway, 'POST', 'receivers/test', { name, once: flags.once });
+      const { results, processes, warnings } = await requestGateway<TestResponse>(
+        gateway,
+        'POST',
+        'receivers/test',
+        { name, once: flags.once },
+      );
       const lines = results.map(
         (result) => `${result.name}: ${result.problem === undefined ? 'sent' : `failed: ${result.problem}`}`,
       );
@@ -104,15 +99,11 @@ export function addAlertsCommand(program: Command, context: CommandContext): voi
 
 /** A rule that fails is a warning, because its alerts may be missing. */
 async function readRules(gateway: BrokerApi): Promise<{ rules: Rule[]; warnings: string[] }> {
-  const get = (path: string): ReturnType<BrokerApi['get']> =>
-    gateway.get(path, RESPONSE_MS_MAX).catch(throwUnreachable);
-  const overview = await get('/api/v1/alerts');
-  // Gateways of earlier releases have only Prometheus' route.
-  const { status, body } = overview.status === 200 ? overview : await get('/prometheus/api/v1/rules');
-  const { data, groups = data?.groups, warnings = [], error } = (body ?? {}) as RulesResponse;
-  if (status !== 200 && status !== 404 && error !== undefined) throw gatewayFailure(status, error);
+  const { status, body } = await gateway.get('/api/v1/alerts', RESPONSE_MS_MAX).catch(throwUnreachable);
+  const { groups, warnings = [], detail } = (body ?? {}) as RulesResponse;
+  if (status !== 200 && status !== 404 && detail !== undefined) throw gatewayFailure(status, detail);
   if (groups === undefined)
-    throw new Failure(`the server returned status ${status} and no rules; ${UPGRADE_REMEDY}`);
+    throw new Failure(`the server returned status ${status} and no rules; ${ADDRESS_REMEDY}`);
   const rules = groups.flatMap((group) => group.rules);
   const failures = rules.flatMap(({ name, lastError }) =>
     lastError ? [`rule ${name} fails: ${lastError}`] : [],

@@ -12,7 +12,7 @@ export interface GatewayFlags extends GlobalFlags {
 const GATEWAY_PORT = 7301;
 /** The gateway's deadline ends a query. This only bounds the wait for a gateway that has stopped. */
 export const RESPONSE_MS_MAX = 600_000;
-export const UPGRADE_REMEDY = 'set --gateway to the address of an up-to-date gateway';
+export const ADDRESS_REMEDY = 'set --gateway to the address of a gateway';
 
 export function gatewayOption(): Option {
   const fallback = `port ${GATEWAY_PORT} on the host of the first --broker`;
@@ -65,7 +65,7 @@ export async function requestGateway<T>(
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     if (error.exitCode === EXIT.unavailable && error.reason === undefined) throwUnreachable(error);
-    if (error.reason === 'not_found') throw new Failure(`${error.message}; ${UPGRADE_REMEDY}`);
+    if (error.reason === 'not_found') throw new Failure(`${error.message}; ${ADDRESS_REMEDY}`);
     throw error;
   }
 }

@@ -11,7 +11,7 @@ import {
   gatewayOption,
   RESPONSE_MS_MAX,
   throwUnreachable,
-  UPGRADE_REMEDY,
+  ADDRESS_REMEDY,
   type GatewayFlags,
 } from './gateway-flag.ts';
 import { queryRequest, type QueryFlags } from './query-request.ts';
@@ -70,7 +70,7 @@ export async function sendQuery<Data = QueryData>(
   const response = body as Response<Data> | null | undefined;
   if (response?.status === 'success') return response;
   if (response?.status === 'error') throw gatewayFailure(status, String(response.error));
-  throw new Failure(`the server returned status ${status} and no Prometheus response; ${UPGRADE_REMEDY}`);
+  throw new Failure(`the server returned status ${status} and no Prometheus response; ${ADDRESS_REMEDY}`);
 }
 
 async function print(response: Response, format: Flags['format']): Promise<void> {

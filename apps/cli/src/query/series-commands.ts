@@ -11,7 +11,7 @@ import {
   gatewayOption,
   RESPONSE_MS_MAX,
   throwUnreachable,
-  UPGRADE_REMEDY,
+  ADDRESS_REMEDY,
   type GatewayFlags,
 } from './gateway-flag.ts';
 import { addSeriesListCommand } from './series-list.ts';
@@ -74,7 +74,7 @@ async function post(gateway: BrokerApi, route: string, form: URLSearchParams): P
   const response = (body ?? {}) as { readonly status?: string; readonly error?: string };
   if (status === 204 || response.status === 'success') return body;
   if (response.status === 'error' && status !== 404) throw gatewayFailure(status, String(response.error));
-  throw new Failure(`the server returned status ${status} and cannot delete series; ${UPGRADE_REMEDY}`);
+  throw new Failure(`the server returned status ${status} and cannot delete series; ${ADDRESS_REMEDY}`);
 }
 
 function describePreview(preview: Preview): string {

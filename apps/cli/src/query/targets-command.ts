@@ -12,7 +12,7 @@ import {
   gatewayOption,
   RESPONSE_MS_MAX,
   throwUnreachable,
-  UPGRADE_REMEDY,
+  ADDRESS_REMEDY,
   type GatewayFlags,
 } from './gateway-flag.ts';
 
@@ -57,7 +57,7 @@ async function readTargets(gateway: BrokerApi, { job = '', state }: TargetsFlags
   const { data, error } = (body ?? {}) as Partial<TargetList> & { readonly error?: string };
   if (status !== 404 && error !== undefined) throw gatewayFailure(status, error);
   if (data === undefined)
-    throw new Failure(`the server returned status ${status} and no targets; ${UPGRADE_REMEDY}`);
+    throw new Failure(`the server returned status ${status} and no targets; ${ADDRESS_REMEDY}`);
   return body as TargetList;
 }
 

@@ -13,7 +13,7 @@ import {
   gatewayOption,
   RESPONSE_MS_MAX,
   throwUnreachable,
-  UPGRADE_REMEDY,
+  ADDRESS_REMEDY,
   type GatewayFlags,
 } from './gateway-flag.ts';
 
@@ -102,7 +102,7 @@ function rankingOf({ status, body }: HttpResponse): TopResponse {
   const { hosts, detail } = (body ?? {}) as { readonly hosts?: unknown; readonly detail?: string };
   if (status === 200 && Array.isArray(hosts)) return body as TopResponse;
   if (status !== 404 && detail !== undefined) throw gatewayFailure(status, detail);
-  throw new Failure(`the server returned status ${status} and no ranking; ${UPGRADE_REMEDY}`);
+  throw new Failure(`the server returned status ${status} and no ranking; ${ADDRESS_REMEDY}`);
 }
 
 /** The table rounds fractions. `--json` has the exact values. */

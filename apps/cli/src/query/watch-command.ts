@@ -109,7 +109,7 @@ async function print(pages: AsyncIterable<string[]>, flags: Flags, signal: Abort
 /** Reports each outage once. Calls `fail` if no gateway can be reached at the start. */
 function connectionReporter(
   gatewayCount: number,
-  { everyMs, samples }: Flags,
+  { samples }: Flags,
   fail: (failure: Failure) => void,
 ): (state: ConnectionState) => void {
   let latest: ConnectionState | undefined;
@@ -117,7 +117,7 @@ function connectionReporter(
   return (state) => {
     const previous = latest;
     latest = state;
-    const { disconnect, transport, gateway, features, source } = state;
+    const { disconnect, transport, gateway, source } = state;
     if (disconnect !== undefined && disconnect !== previous?.disconnect) {
       if (--untried === 0)
         fail(new Failure(`${disconnect.detail}; set the gateway's address with --gateway`, EXIT.unavailable));
@@ -126,8 +126,6 @@ function connectionReporter(
     if (transport !== undefined && previous?.transport === undefined) {
       untried = Infinity;
       if (previous?.disconnect !== undefined) process.stderr.write(`connected to ${gateway}\n`);
-      if (everyMs !== undefined && !features.includes('everyMs'))
-        warn(`gateway ${gateway} ignores --every-ms; upgrade it`);
     }
     const missing = source?.missing.join('; ') ?? '';
     if (samples !== true && missing !== '' && missing !== previous?.source?.missing.join('; '))

@@ -34,10 +34,6 @@ interface SyncFlags extends ImportFlags {
 /** Reviews the deletion of rules. Files are identified by their owner names. */
 type Guard = (owners: readonly string[]) => DeletionReview;
 
-const NOT_FINALISED =
-  'until "ringwatch finalise", rules belong to no file: a rule replaces its namesake in the same group, ' +
-  '--prune deletes nothing, and the template function query fails';
-
 /** @throws {Failure} after printing every error of the files. */
 export async function readValidFiles(
   args: readonly string[],
@@ -65,7 +61,6 @@ export async function checkRules(files: readonly string[], print: Print): Promis
   print(result, `${counts.join(', ')}, no errors\n`);
 }
 
-/** Before cluster version 8, rules cannot name their file, and are identified by their group instead. */
 async function planChecked(
   stored: StoredRules,
   { rules, files }: RuleFiles & { files: string[] },
@@ -88,21 +83,10 @@ async function planChecked(
     .flatMap(({ value }) => value.file ?? [])
     .filter((file) => !isImported(file));
   const vanished = await findVanished(others);
-  let plan = planImport(owned, stored.documents, { isImported, isVanished: (file) => vanished.has(file) });
-  let errors = await stored.validate(changesOf(plan));
-  // config-sync of an earlier release does not know the field.
-  const isOld = errors.some(
-    ({ reason, field, detail }) =>
-      reason === 'old_cluster_version' || (field === 'file' && detail === 'unknown field'),
-  );
-  if (isOld) {
-    plan = planImport(rules, stored.documents);
-    errors = await stored.validate(changesOf(plan));
-  }
-  const [error] = errors;
+  const plan = planImport(owned, stored.documents, { isImported, isVanished: (file) => vanished.has(file) });
+  const [error] = await stored.validate(changesOf(plan));
   const scope = { isImported, isNamedByPath: names.isNamedByPath };
-  if (error === undefined)
-    return { ...plan, warnings: isOld ? [NOT_FINALISED] : listCopyWarnings(plan, stored.documents, scope) };
+  if (error === undefined) return { ...plan, warnings: listCopyWarnings(plan, stored.documents, scope) };
   const source = plan.rules.find(({ key }) => key === error.key)?.source;
   const location = source && `${source.file}:${source.line}: ${titleOf(source)}`;
   const detail = [location, error.field, error.detail].filter(Boolean).join(': ');

@@ -5,7 +5,7 @@ import { formatAge } from '../format/units.ts';
 import { shownName } from '../shell/shown-name.ts';
 import './backup-ages.css';
 
-/** The age of each scheduled backup. A broker of release 0.3.0 does not list them. */
+/** The age of each scheduled backup. */
 export function BackupAges({ backups }: Pick<Cluster, 'backups'>): JSX.Element | null {
   if (backups === undefined) return null;
   return (

@@ -1,4 +1,3 @@
-import { packValues, ReportAggregator, schemaOf } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { backfill } from './backfill.ts';
 import { stepFor } from './chart-step.ts';
@@ -16,24 +15,21 @@ async function drawnRates(range: number, interval: number, isRolledUp = false): 
   const window = new HostWindow(stepFor({ start: 0, end: range }));
   const count = Math.floor(Math.min(range, 30 * Math.max(window.stepSeconds, interval)) / interval);
   const times = Array.from({ length: count }, (_, i) => HOUR + i * interval + Math.sin(i * i));
-  const aggregator = new ReportAggregator({ stepSeconds: window.stepSeconds });
-  const common = { hostId: 'a', intervalMs: interval * 1_000, labels: undefined, schema: schemaOf([KEY]) };
-  const steps = times
-    .slice(0, -3)
-    .map((timestamp) =>
-      aggregator.add({ ...common, timestamp, values: packValues([2 * timestamp]), late: false }),
-    )
-    .concat(aggregator.end())
-    .filter((step) => step !== undefined);
+  // A broker returns the last value of a counter in each step, with the step's start as its time.
+  const startOf = (time: number): number => Math.floor(time / window.stepSeconds) * window.stepSeconds;
+  const steps = Array.from(Map.groupBy(times.slice(0, -3), startOf), ([timestamp, within]) => ({
+    timestamp,
+    reports: within.length,
+    lastTimestamp: Math.max(...within),
+  }));
   const page = {
-    reports: steps.map(({ timestamp, values }) => ({
+    reports: steps.map(({ timestamp, lastTimestamp }) => ({
       timestamp,
-      metrics: { [KEY]: values.readDoubleLE(0) },
+      metrics: { [KEY]: 2 * lastTimestamp },
     })),
-    stepSamples: steps.map((step, i) => {
-      const { reports, lastTimestamp = 0 } = aggregator.samplesOf(step);
-      return isRolledUp && i < steps.length - 2 ? { reports } : { reports, lastTimestamp };
-    }),
+    stepSamples: steps.map(({ reports, lastTimestamp }, i) =>
+      isRolledUp && i < steps.length - 2 ? { reports } : { reports, lastTimestamp },
+    ),
     partial: false,
     missing: [],
   };
@@ -45,7 +41,7 @@ async function drawnRates(range: number, interval: number, isRolledUp = false): 
   );
   const live = { host: 'a', keys: [KEY], seenAtMs: 0, older: false };
   window.receive(
-    [{ host: 'a', intervalMs: common.intervalMs, labels: {} }],
+    [{ host: 'a', intervalMs: interval * 1_000, labels: {} }],
     times.slice(-3).map((timestamp) => ({ ...live, timestamp, values: [2 * timestamp] })),
   );
   const rates = new ColumnReader(window).rate(KEY).slice(1);

@@ -64,7 +64,7 @@ export function valueTemplate({ unit = 'number', value = 0 }: Threshold): string
   return VALUE_TEMPLATES[unit] ?? numberTemplate(value);
 }
 
-/** The automatic summary of rules that release 0.4.0 has stored. */
+/** The automatic summary without a name and a unit, which stored rules may have. */
 export function unitlessSummary({ operator, threshold }: Comparison): string {
   const limit = Number(threshold);
   return `The value is ${numberTemplate(limit)}${thresholdClause(operator, String(limit))}`;

@@ -76,7 +76,7 @@ test('a typed unit is stored in the summary, and the form shows it again', () =>
   expect(draftOf('A', stored)).toMatchObject({ threshold: '600MiB', summary: '' });
 });
 
-test('an automatic summary of release 0.4.0 stays until the threshold changes', () => {
+test('a stored automatic summary without a unit stays until the threshold changes', () => {
   const summary = 'The value is {{ $value | printf "%.4g" }}, above the threshold of 600';
   const stored = { expression: 'rss_bytes > 600', severity: 'info', summary };
   expect(edit(stored, {})).toEqual(stored);

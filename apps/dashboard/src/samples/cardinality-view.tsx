@@ -24,8 +24,7 @@ interface Stat {
 interface TsdbStatus {
   readonly data: Readonly<Record<ListName, readonly Stat[]>> & {
     readonly headStats: { readonly numSeries: number };
-    /** Absent if the broker's release does not count reports. */
-    readonly reportedSeries?: number;
+    readonly reportedSeries: number;
   };
   readonly warnings?: readonly string[];
 }
@@ -40,7 +39,6 @@ interface List {
 const ROWS_MAX = 20;
 /** The brokers read the key of every active series for each request. */
 const REFRESH_MS = 60_000;
-const OMITS_REPORTS = 'The series of reports are not counted, because a broker runs a release before 0.4.0.';
 
 const explore = (query: string): Route => ({ ...EXPLORE, view: 'table', queries: [query] });
 const byMetric = (matcher: string): Route => explore(`count by (__name__) ({${matcher}})`);
@@ -76,14 +74,13 @@ export function CardinalityView(): JSX.Element {
   const polled = usePolled(path, (signal) => getJson<TsdbStatus>(path, signal), REFRESH_MS);
   const { data, warnings = [] } = polled.value ?? {};
   const total = data?.headStats.numSeries ?? 0;
-  const omitsReports = data !== undefined && data.reportedSeries === undefined;
   return (
     <main class="page" aria-busy={polled.loading}>
       <div class="page-head">
         <h1>Cardinality</h1>
         {data && <span class="muted">{describeTotal(total, data.reportedSeries)}</span>}
       </div>
-      <QueryNotes polled={polled} warnings={omitsReports ? [OMITS_REPORTS, ...warnings] : warnings} />
+      <QueryNotes polled={polled} warnings={warnings} />
       {polled.loading && <p class="muted">Loading …</p>}
       {data && total === 0 && (
         <p class="note note-info" role="status">

@@ -138,7 +138,7 @@ function faultOfStatus(status: number): Fault {
     return new Fault('failed_precondition', detail, { reason: 'config_sync_refused' });
   }
   if (status !== 404) return unavailable(`config-sync responded with HTTP ${status}`);
-  return new Fault('not_found', 'config-sync has no such document, or is too old for this request');
+  return new Fault('not_found', 'config-sync has no such document');
 }
 
 function faultOfWrite(status: number, body: unknown, { conflict }: DocumentWrite): Fault {

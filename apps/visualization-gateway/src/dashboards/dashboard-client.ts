@@ -78,13 +78,9 @@ export class DashboardClient {
         return await this.#clientsOf(method).call(address, request, this.#closed.signal);
       } catch (error) {
         const fault = faultOfGrpc(error, address);
-        const isOld = fault.code === 'unimplemented';
-        if (!isOld && !isTransportError(error)) throw toViewerFault(fault);
-        failure = unavailable(
-          isOld ? 'config-sync must be upgraded' : 'config-sync is not responding',
-          fault,
-        );
-        if (method === 'WriteDashboard' && !isOld && fault.reason !== NO_CONNECTION)
+        if (!isTransportError(error)) throw toViewerFault(fault);
+        failure = unavailable('config-sync is not responding', fault);
+        if (method === 'WriteDashboard' && fault.reason !== NO_CONNECTION)
           throw unavailable('config-sync did not confirm the write; check the history, then retry', fault);
       }
     }

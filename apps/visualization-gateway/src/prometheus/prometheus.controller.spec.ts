@@ -112,7 +112,7 @@ test('remote read refuses an empty, malformed or oversized body', async () => {
 test("Grafana's other requests succeed without a broker", async () => {
   expect((await send('rules')).body).toMatchObject({
     data: { groups: [{ name: 'ringwatch-gateway' }] },
-    warnings: [expect.stringContaining('upgrade the brokers')],
+    warnings: [expect.stringContaining("the brokers' rules and alerts are missing")],
   });
   expect((await post('query_exemplars', 'query=up')).body).toEqual({ status: 'success', data: [] });
   const { data } = (await send('status/buildinfo')).body;
@@ -149,7 +149,6 @@ describe('errors have the Prometheus envelope', () => {
     ['failed_precondition', 'promql_execution', failure(422, 'execution', 'text')],
     ['out_of_range', 'query_limit', failure(422, 'execution', 'text')],
     ['out_of_range', 'query_timeout', failure(422, 'execution', 'text')],
-    ['unimplemented', 'unimplemented', failure(503, 'unavailable', 'upgrade the brokers')],
     ['internal', 'internal', failure(500, 'internal', 'internal error')],
   ] as const)("for a broker's %s, %s", async (code, reason, expected) => {
     broker.queryOutcome = new Fault(code, '1:2: text', { reason });

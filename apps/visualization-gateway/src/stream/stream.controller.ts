@@ -55,7 +55,7 @@ export class StreamController {
     const signal = AbortSignal.any([disconnected, revoked.signal, stopping]);
     const explain = (error: unknown): Fault => {
       if (revoked.signal.aborted) return toFault(revoked.signal.reason);
-      return stopping.aborted ? stoppingFault() : explainBrokerFault(toFault(error));
+      return stopping.aborted ? stoppingFault() : brokerFault(toFault(error));
     };
     const events = brokers.streamMetrics(request, { signal });
     const respond = async (): Promise<void> => {
@@ -76,10 +76,4 @@ export class StreamController {
 function stoppingFault(): Fault {
   const detail = 'this gateway is stopping; resume the stream on another gateway';
   return new Fault('unavailable', detail, { reason: 'draining' });
-}
-
-function explainBrokerFault(fault: Fault): Fault {
-  if (fault.code !== 'unimplemented') return brokerFault(fault);
-  const detail = 'the reachable brokers are too old to stream reports; upgrade the brokers';
-  return new Fault('unimplemented', detail, { reason: 'broker_too_old' });
 }

@@ -4226,8 +4226,6 @@ export interface GatewayResponses {
       readonly state: "connecting" | "live" | "stale" | "unavailable";
       /** When the state began, Unix milliseconds */
       readonly sinceMs: number;
-      /** Use sinceMs. The same time in Unix seconds */
-      readonly since: number;
       readonly missing: ReadonlyArray<string>;
       /** The address of the connected broker's HTTP ingest API; null until it is known */
       readonly httpAddress: string | null;

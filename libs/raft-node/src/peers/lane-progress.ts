@@ -16,35 +16,36 @@ export const PATH_PROBE_BYTES = 9_216;
 export class LaneProgress {
   /** The time since the lane last proved progress, on any connection. */
   silentMs = 0;
-  /** Undefined until the connection's first receipt. A peer up to release 0.3.0 sends none. */
-  #sinceReceiptMs: number | undefined;
+  /** The time since the current connection's last receipt, or since it was established. */
+  #sinceReceiptMs = 0;
+  #hasReceipts = false;
 
   /** @param proofBytes the bytes that a connection must deliver before its receipts count as progress. */
   constructor(private readonly proofBytes: number) {}
 
   /** Whether the current connection has received a receipt. */
   get hasReceipts(): boolean {
-    return this.#sinceReceiptMs !== undefined;
+    return this.#hasReceipts;
   }
 
   /** Whether the current connection must be replaced. */
   get isStalled(): boolean {
-    return (this.#sinceReceiptMs ?? 0) >= RECEIPT_TIMEOUT_MS;
+    return this.#sinceReceiptMs >= RECEIPT_TIMEOUT_MS;
   }
 
   resetConnection(): void {
-    this.#sinceReceiptMs = undefined;
+    this.#sinceReceiptMs = 0;
+    this.#hasReceipts = false;
   }
 
   recordReceipt(receivedBytes: number): void {
     this.#sinceReceiptMs = 0;
+    this.#hasReceipts = true;
     if (receivedBytes >= this.proofBytes) this.silentMs = 0;
   }
 
   recordCheck(isConnected: boolean): void {
     this.silentMs += CHECK_MS;
-    if (this.#sinceReceiptMs !== undefined) this.#sinceReceiptMs += CHECK_MS;
-    // An open connection is the only proof that a peer without receipts can give.
-    else if (isConnected) this.silentMs = 0;
+    if (isConnected) this.#sinceReceiptMs += CHECK_MS;
   }
 }

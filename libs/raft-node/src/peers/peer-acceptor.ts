@@ -54,7 +54,7 @@ export class PeerAcceptor {
   #hello: Hello | undefined;
   #snapshots: SnapshotReceiver | undefined;
   #closed = false;
-  /** True until the welcome has left. Only a peer that reads receipts sends more before that. */
+  /** True until the welcome has left. A keep-alive that arrives before then requests receipts. */
   #isHandshaking = true;
   #wantsReceipts = false;
   #receivedBytes = 0;

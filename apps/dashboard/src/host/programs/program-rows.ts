@@ -18,7 +18,7 @@ export interface ProgramRow extends Partial<Readonly<Record<Resource, number>>> 
   readonly alias?: string | undefined;
 }
 
-/** `group` sums the processes of a name, and `member` splits that sum. Agents of 0.4.0 lack `program`. */
+/** `group` sums the processes of a name, and `member` splits that sum. A host may lack `program`. */
 type Family = 'program' | 'cgroup' | 'group' | 'member';
 
 export interface ProgramSeries {

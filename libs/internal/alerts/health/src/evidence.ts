@@ -40,7 +40,7 @@ export interface ProcessEvidence {
 }
 
 export interface BrokerEvidence extends ProcessEvidence {
-  /** Fields of `GET /api/v1/status`. A broker of an earlier release omits them. */
+  /** Fields of `GET /api/v1/status`. Undefined if the broker did not respond. */
   readonly status?:
     | {
         readonly backends?: readonly Backend[] | undefined;

@@ -1,6 +1,6 @@
 /**
  * Reads the matchers of a receivers file. Like Alertmanager, it falls back to the classic syntax, in which an
- * unquoted value extends to the next comma. Silences lack that syntax, because older brokers must read them.
+ * unquoted value extends to the next comma. Silences accept only the strict syntax.
  */
 import { LabelFilter } from '@ringwatch/alerting';
 

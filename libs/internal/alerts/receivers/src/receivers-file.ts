@@ -84,7 +84,7 @@ async function loadTemplates(
   { watched }: FileContext,
 ): Promise<void> {
   const patterns = (root.optionalTexts('templates') ?? []).map((pattern) => resolve(dirname(file), pattern));
-  // A file of release 0.3.0 has no template files, and keeps its formats.
+  // Template files are written for Alertmanager, so they select its formats.
   templates.library.hasAlertmanagerFormats = root.flag('alertmanager_formats', patterns.length > 0);
   if (patterns.length > PATTERNS_MAX)
     return root.fail('templates', `templates has ${patterns.length} items, and the limit is ${PATTERNS_MAX}`);

@@ -4,8 +4,8 @@ import { findZone } from './time-zones.ts';
 
 const WRONG_NAME = /^the template ".*" is not defined|^the type (?:\[\])?template\.\w+ has no /;
 /**
- * Release 0.3.0 ended its trial at these names, or took another branch. It accepted any wrong name behind
- * them, and such a file must still start a process.
+ * Receivers files that are in use may have a wrong name behind one of these, because the check once stopped
+ * there. Such a file must still start a process.
  */
 const CHANGED_NAMES = [
   /\.(?:EndsAt|Sub|Month|Weekday|YearDay|Nanoseconds?|Microseconds|UnixMicro|IsZero|IsDST)\b/,

@@ -78,7 +78,7 @@ export class TemplateReader {
     }
   }
 
-  /** For a field that accepted any text in release 0.3.0: no mistake makes the file invalid. */
+  /** For a field in which existing files may have any text: no mistake makes the file invalid. */
   compileLeniently(entry: Entry, field: string, text: string): NamedTemplate | undefined {
     try {
       return this.#check(entry, field, text);

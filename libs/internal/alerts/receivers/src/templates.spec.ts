@@ -70,7 +70,7 @@ test.each([
   [{ templates: ['*.tmpl'], alertmanager_formats: false }, 'HostOffline map[a:b] [{a b}]'],
   [{ alertmanager_formats: true }, 'Hostoffline a=b a=b'],
   [{ templates: ['*.tmpl'] }, 'Hostoffline a=b a=b'],
-])("a file keeps the formats of release 0.3.0 unless it selects Alertmanager's: %j", async (keys, text) => {
+])("a file keeps ringwatch's formats unless it selects Alertmanager's: %j", async (keys, text) => {
   const { address, requests } = await openMock();
   const save = openFolder();
   const body = { text: '{{ title "hostOffline" }} {{ .GroupLabels }} {{ .GroupLabels.SortedPairs }}' };
@@ -149,7 +149,7 @@ test.each([
 });
 
 test.each([{ text: forEachAlert('{{ .EndsAt.IsZero }}{{ .Label }}') }, { channel: '{{ team }}' }])(
-  'a faulty receiver that release 0.3.0 accepted still loads (%#)',
+  'a receiver with a mistake that is not fatal loads (%#)',
   async (fields) => {
     expect((await read(fields)).warnings).toMatchObject([{ verdict: 'refused' }]);
   },

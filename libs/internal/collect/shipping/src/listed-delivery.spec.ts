@@ -6,7 +6,6 @@ import { Fault, randomBelow, silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import {
   BatchDecoder,
-  decodeSampleBatch,
   groupSamples,
   HostSamples,
   listKeys,
@@ -22,19 +21,18 @@ const keyOf = (series: number): string => `a{i="${series}",instance="web-${serie
 
 function createBroker(clock: FakeClock) {
   const broker = {
-    kind: 'current' as 'current' | 'old' | 'down',
+    isDown: false,
     decoder: new BatchDecoder({ clock, budgetBytes: Infinity }),
     stored: new Set<string>(),
     bytes: 0,
     async send(bytes: Buffer) {
-      if (broker.kind === 'down') throw new Fault('unavailable', 'cannot connect');
+      if (broker.isDown) throw new Fault('unavailable', 'cannot connect');
       broker.bytes += bytes.length;
-      const acceptsKeyLists = broker.kind === 'current';
-      const request = acceptsKeyLists ? broker.decoder.decode(bytes) : decodeSampleBatch(bytes);
+      const request = broker.decoder.decode(bytes);
       for (const host of request?.batch.hosts ?? [])
         for (const line of linesOf(host)) broker.stored.add(line);
       const written = request?.batch.size ?? 0;
-      return { written, refused: 0, firstFault: undefined, acceptsKeyLists, lacksKeyLists: !request };
+      return { written, refused: 0, firstFault: undefined, lacksKeyLists: !request };
     },
   };
   return broker;
@@ -77,7 +75,7 @@ async function deliversAll({ SampleBuffer, SampleShipper }: typeof shipping, see
     const churned = randomBelow(random, 300);
     const hasEnded = event === 0 && series.delete(churned);
     if (event === 0 && !hasEnded) series.add(churned);
-    if (event === 1) broker.kind = (['current', 'old', 'down'] as const)[randomBelow(random, 3)]!;
+    if (event === 1) broker.isDown = randomBelow(random, 3) === 0;
     if (event === 2) broker.decoder = new BatchDecoder({ clock, budgetBytes: 2 ** randomBelow(random, 24) });
     if (event === 3) {
       await agent.shipper.close();
@@ -92,7 +90,7 @@ async function deliversAll({ SampleBuffer, SampleShipper }: typeof shipping, see
     agent.shipper.pump();
     await clock.advance(event === 4 ? 200_000 : 1_000);
   }
-  broker.kind = 'current';
+  broker.isDown = false;
   await clock.advance(60_000);
   await agent.shipper.close();
   agent.buffer.close();
@@ -114,12 +112,6 @@ test.each([
     'listed-sender.ts',
     'first.lacksKeyLists === true ? await send(() => false) : first',
     '{ ...first, lacksKeyLists: false }',
-  ],
-  [
-    'an old broker drops the samples',
-    'listed-sender.ts',
-    "if (toFault(error).code !== 'invalid_argument')",
-    '',
   ],
   ['a segment omits its lists', 'buffer/sample-buffer.ts', '({ id }) => this.#lists.has(id)', '() => true'],
   ['a recovered list is forgotten', 'buffer/sample-buffer.ts', 'this.#lists.set(list.id, kept);', ''],

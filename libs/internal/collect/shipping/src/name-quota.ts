@@ -5,8 +5,8 @@
  *    lost.
  * 2. After a restart, the shipper queries the brokers for the last accepted schema.
  * 3. A refused schema is tried again after the broker's retry delay.
- * 4. If brokers find a schema invalid, because their limits are lower or they are older, the report is resent
- *    without its new extra series, and then with the base metrics only.
+ * 4. If brokers find a schema invalid, because their limits are lower, the report is resent without its new
+ *    extra series, and then with the base metrics only.
  *
  * Tested by shipper.spec.ts.
  */

@@ -4,13 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
-import {
-  decodeSampleBatch,
-  expandSamples,
-  HostSamples,
-  listSamples,
-  type ListedBatch,
-} from '@ringwatch/samples';
+import { BatchDecoder, HostSamples, listSamples, type ListedBatch } from '@ringwatch/samples';
 import { SampleBuffer } from './buffer/sample-buffer.ts';
 import { REFUSAL_SHOWN_MS, RETRY_MAX_MS, SampleShipper } from './sample-shipper.ts';
 
@@ -31,13 +25,15 @@ function freshFolder(): string {
 function setUp(folder = freshFolder()) {
   const [clock, logger] = [new FakeClock(), new MemoryLogger()];
   const buffer = new SampleBuffer({ folder, bytesMax: 1e7, ageMaxMs: AGE_MAX_MS, clock });
+  const decoder = new BatchDecoder({ clock, budgetBytes: Infinity });
   const broker = {
+    decode: (bytes: Buffer) => decoder.decode(bytes)!.batch,
     failure: undefined as Fault | undefined,
     refusal: undefined as Fault | undefined,
     stored: [] as HostSamples[],
     async send(bytes: Buffer) {
       if (this.failure !== undefined) throw this.failure;
-      const { batch } = decodeSampleBatch(bytes);
+      const batch = this.decode(bytes);
       if (this.refusal !== undefined) return { written: 0, refused: batch.size, firstFault: this.refusal };
       this.stored.push(...batch.hosts);
       return { written: batch.size, refused: 0, firstFault: undefined };
@@ -75,7 +71,9 @@ test('a scrape that exceeds one message arrives whole', async () => {
   add(scrape);
   await clock.advance(0);
   expect(broker.stored.length).toBeGreaterThan(1);
-  expect(broker.stored.flatMap(({ keys }) => keys)).toEqual(expandSamples(scrape.groups).keys);
+  expect(broker.stored.flatMap(({ keys }) => keys)).toEqual(
+    Array.from({ length: 30_000 }, (_, i) => `a{i="${i}",instance="web-1:1"}`),
+  );
   expect(shipper.counts).toEqual({ stored: 30_000, refused: 0 });
 });
 
@@ -93,11 +91,7 @@ test('a retry resumes at the failed request, and precedes later samples', async 
 });
 
 test.each([
-  [
-    new Fault('unavailable', 'run ringwatch finalise', { reason: 'old_cluster_version' }),
-    'ringwatch finalise',
-  ],
-  [new Fault('unimplemented', 'no such method'), 'upgrade all brokers and run ringwatch finalise'],
+  [new Fault('unimplemented', 'no such method'), 'no such method'],
   [new Fault('unauthenticated', 'the token has expired'), 'the token has expired'],
 ])('samples wait until an operator has repaired %s', async (failure, message) => {
   const { clock, logger, broker, shipper, add } = setUp();
@@ -197,7 +191,7 @@ test.each([
   const storedAges: number[] = [];
   const firstFault = new Fault('out_of_range', 'too old', { reason: 'timestamp_too_old' });
   broker.send = async (bytes) => {
-    const ageMs = clock.nowMs() - decodeSampleBatch(bytes).batch.hosts[0]!.timesMs[0]!;
+    const ageMs = clock.nowMs() - broker.decode(bytes).hosts[0]!.timesMs[0]!;
     if (ageMs > yearMs) return { written: 0, refused: 1, firstFault };
     storedAges.push(ageMs);
     return { written: 1, refused: 0, firstFault: undefined };

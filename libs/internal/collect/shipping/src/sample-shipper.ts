@@ -4,7 +4,7 @@
  *
  * 1. Samples are deleted from disk only when a broker has stored or permanently refused them.
  * 2. A failed request is retried with backoff until the buffer's limits drop its samples. That includes
- *    failures that an operator must repair, such as an expired token or a cluster that is not finalised.
+ *    failures that an operator must repair, such as an expired token.
  * 3. Each cause is logged at once, and then at most once a minute.
  * 4. A batch with a request that is refused whole because of a clock or a token is held on disk. It is sent
  *    once more when the brokers store samples again.
@@ -128,7 +128,7 @@ export class SampleShipper {
   }
 
   #retry(batch: Batch, fault: Fault): void {
-    this.#failure = describeFailure(fault);
+    this.#failure = fault.detail;
     this.#warn(fault, { detail: this.#failure }, 'cannot send samples; they stay in the disk buffer');
     const delayMs = backoffMs(systemRandom, batch.failures, RETRY_BASE_MS, RETRY_MAX_MS);
     const requestedMs = Math.min(fault.retryAfterMs ?? 0, RETRY_MAX_MS);
@@ -155,11 +155,6 @@ export class SampleShipper {
     this.#loggedMs.set(reason, nowMs);
     this.logger.warn({ reason, ...fields }, message);
   }
-}
-
-function describeFailure({ code, detail }: Fault): string {
-  if (code !== 'unimplemented') return detail;
-  return 'the brokers are too old to store samples; upgrade all brokers and run ringwatch finalise';
 }
 
 function describeRefusal({ reason, detail }: Fault): string {

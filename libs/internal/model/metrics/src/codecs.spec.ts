@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { columnsSchemaHash, decodeColumns, encodeColumns } from './columns-codec.ts';
-import { JsonReportDecoder, jsonShapeFault, reportOf } from './json-codec.ts';
+import { JsonReportDecoder, reportOf } from './json-codec.ts';
 import { encodeJsonReport } from './write-json.ts';
 import { DEFAULT_LIMITS } from './limits.ts';
 import { packValues, sameReport, toPlain, type Report } from './report.ts';
@@ -232,25 +232,6 @@ test('a full schema table evicts its oldest schema', () => {
   const table = new SchemaTable(2);
   const [a, b, c] = [['a'], ['b'], ['c']].map((keys) => table.intern(schemaOf(keys)));
   expect([a, b, c].map((schema) => table.get(schema?.hash ?? '') !== undefined)).toEqual([false, true, true]);
-});
-
-describe('the shape of JSON', () => {
-  test('is checked without recursion, however deep', () => {
-    let deep: unknown = 1;
-    for (let i = 0; i < 200_000; i++) deep = [deep];
-    expect(jsonShapeFault(deep, 8)).toMatchObject({ reason: 'too_deep' });
-  });
-
-  test('may be as deep as the limit and no deeper', () => {
-    expect(jsonShapeFault([[[[[[[[1]]]]]]]], 8)).toBeUndefined();
-    expect(jsonShapeFault([[[[[[[[[1]]]]]]]]], 8)).toMatchObject({ reason: 'too_deep' });
-  });
-
-  test('must not contain a __proto__ key at any depth', () => {
-    expect(jsonShapeFault(JSON.parse('[{"a":{"__proto__":1}}]'), 8)).toMatchObject({
-      reason: 'reserved_key',
-    });
-  });
 });
 
 describe('wire pages', () => {

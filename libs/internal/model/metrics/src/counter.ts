@@ -25,16 +25,3 @@ export function increaseBetween(previous: number, sample: number): number {
 export function isReset(previous: number, sample: number): boolean {
   return sample < previous && previous - sample >= previous * RESET_FRACTION;
 }
-
-/**
- * Returns the baseline for the next {@link counterIncrease}: `reading`, or `level` after a dip. With this
- * baseline, a counter has no increase until it has recovered from a dip. Queries use {@link increaseBetween}.
- */
-export function counterLevel(level: number, reading: number): number {
-  return reading < level && !isReset(level, reading) ? level : reading;
-}
-
-/** Returns the counter's increase from `level` (see {@link counterLevel}) to `reading`. */
-export function counterIncrease(level: number, reading: number): number {
-  return increaseBetween(level, reading);
-}

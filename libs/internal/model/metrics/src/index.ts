@@ -54,7 +54,14 @@ export {
 } from './block/gather-block.ts';
 export { decodeBlock } from './block/decode-block.ts';
 export { encodeBlock, type KnowsSchema } from './block/write-block.ts';
-export { AGGREGATIONS, isAggregation, type AggregationName } from './aggregations/aggregation-names.ts';
+export {
+  AGGREGATIONS,
+  COMBINERS,
+  isAggregation,
+  summarisedAs,
+  type AggregationName,
+  type Combiner,
+} from './aggregations/aggregation-names.ts';
 export {
   Chunk,
   chunkBytes,
@@ -94,14 +101,6 @@ export {
   type Directory,
   type HostTable,
 } from './summary/summary-values.ts';
-export {
-  mergeTotals,
-  summarisedAs,
-  COMBINERS,
-  combineSeries,
-  type StepTotal,
-  type Combiner,
-} from './aggregations/series-totals.ts';
 export { packResponse, unpackResponse } from './chunk/packed-response.ts';
 export {
   decodeRollupRecord,
@@ -145,4 +144,3 @@ export { declaredLifetime, LIFETIME_HEADER_BYTES, withChunkLifetime } from './ch
 export { readSharedLabels } from './block/shared-labels.ts';
 export { KeyPool } from './key-pool.ts';
 export { SOURCE_BY_METRIC, SOURCE_COMPLETE_KEYS, SOURCE_COMPLETE_METRIC } from './complete-sources.ts';
-export { ReportAggregator } from './legacy/aggregate-reports.ts';

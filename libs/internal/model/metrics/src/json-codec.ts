@@ -133,26 +133,6 @@ export function reportOf(plain: PlainReport): Report {
   return new JsonReportDecoder(new SchemaTable(1), () => LIMITS_CEILING).decode(plain);
 }
 
-/**
- * Returns a fault if a parsed JSON value is nested deeper than `depthMax` or has the key `__proto__`. The
- * walk is breadth-first, so no depth overflows the stack.
- */
-export function jsonShapeFault(value: unknown, depthMax: number): Fault | undefined {
-  let level: object[] = isContainer(value) ? [value] : [];
-  for (let depth = 1; level.length > 0; depth++) {
-    if (depth > depthMax) return invalid('too_deep', `the JSON is nested deeper than ${depthMax} levels`);
-    if (level.some((item) => Object.hasOwn(item, '__proto__'))) {
-      return invalid('reserved_key', 'the key __proto__ is reserved');
-    }
-    level = level.flatMap((item) => Object.values(item).filter(isContainer));
-  }
-  return undefined;
-}
-
-function isContainer(value: unknown): value is object {
-  return typeof value === 'object' && value !== null;
-}
-
 function decodeTimestamp(timestamp: unknown): number {
   if (typeof timestamp === 'number') return timestamp;
   const time = typeof timestamp === 'string' ? parseIsoTime(timestamp) : undefined;

@@ -1,5 +1,5 @@
 /**
- * Series keys that release 529322a stored and that are no longer canonical.
+ * Stored series keys of the first key syntax, which are not canonical.
  *
  * 1. A label with an empty value is dropped: `up{job=""}` is read as `up`.
  * 2. A label called `__name__` is read as `exported___name__`, because `__name__` now names the metric.
@@ -17,7 +17,7 @@ interface Conversion {
 }
 
 const NAME_LABEL = '__name__';
-/** One label of a key as release 529322a formatted it. */
+/** One label of a key in the first syntax. */
 const LABEL = /([{,])(\w+)(="(?:[^"\\]|\\.)*")/gs;
 /** `null` marks a schema that is canonical. */
 const conversions = new WeakMap<Schema, Conversion | null>();
@@ -25,7 +25,7 @@ const conversions = new WeakMap<Schema, Conversion | null>();
 /** The canonical form of a stored series key. A canonical key is returned unchanged. */
 export function upgradeSeriesKey(key: string): string {
   if (!key.includes('=""') && !key.includes(NAME_LABEL) && key.isWellFormed()) return key;
-  if (key.startsWith('{')) return key; // Release 529322a had no quoted metric names.
+  if (key.startsWith('{')) return key; // The first syntax has no quoted metric names.
   let exported = `exported_${NAME_LABEL}`;
   while (key.includes(`${exported}=`)) exported = `exported_${exported}`;
   const renamed = key.replace(LABEL, (label, separator: string, name: string, value: string) =>

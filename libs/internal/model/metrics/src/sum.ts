@@ -6,13 +6,6 @@
 /** Leaves capacity for 2^64 terms of any finite size. */
 const OVERFLOW_SCALE = 2 ** -64;
 
-/** The state of a {@link Sum} as plain data. The sum is `(high + low) / scale`. */
-export interface SumParts {
-  readonly high: number;
-  readonly low: number;
-  readonly scale: number;
-}
-
 /** Returns the part of `a + b` that was lost in `sum`, the rounded result. */
 export function roundingError(a: number, b: number, sum: number): number {
   return Math.abs(a) >= Math.abs(b) ? a - sum + b : b - sum + a;
@@ -26,10 +19,6 @@ export class Sum {
   /** The sum. It is infinite if the exact sum is outside the range of float64. */
   get value(): number {
     return this.scaledBy(1);
-  }
-
-  get parts(): SumParts {
-    return { high: this.#high, low: this.#low, scale: this.#scale };
   }
 
   /** Adds `value / scale`. `scale` is a power of two, at most 1. */
@@ -63,11 +52,6 @@ export class Sum {
     }
     this.#high = high;
     this.#low = low;
-  }
-
-  addParts({ high, low, scale }: SumParts): void {
-    this.add(high, scale);
-    this.add(low, scale);
   }
 
   /** Returns the sum multiplied by `scale`, a power of two. */

@@ -80,7 +80,6 @@ export { BatchDecoder, type FindKey } from './key-lists/batch-decoder.ts';
 export { listKeys, type KeyList, type ListSpan } from './key-lists/key-list.ts';
 export {
   countListed,
-  expandSamples,
   groupSamples,
   listSamples,
   splitListed,

@@ -1,6 +1,6 @@
 /**
  * Version 1 of the sample batch, which docs/internals/formats/sample-batch.md specifies. It has the key of
- * every sample. Brokers forward it to leaders, and earlier releases accept nothing else.
+ * every sample. Brokers forward it to leaders, and clients without key lists send it.
  */
 import { BatchReader, malformedBatch } from './batch-reader.ts';
 import { checkSampleKeys } from './check-keys.ts';

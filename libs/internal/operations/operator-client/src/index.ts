@@ -14,6 +14,7 @@ export {
   type HostStorage,
   type Recovery,
   type Status,
+  type MovePlan,
 } from './api/broker-api.ts';
 export {
   ConfigApi,

@@ -19,8 +19,6 @@ import type { Missing, SampleStore, Target } from '@ringwatch/replica';
 import { FakeTarget, makeLocal, MemoryTarget, PartitionBench } from '@ringwatch/replica/fake';
 import { MemoryPages } from '@ringwatch/samples';
 import { onTestFinished } from 'vitest';
-import { RemoteReader } from './port/legacy/remote-reader.suite.ts';
-import { serveRead } from './port/legacy/unrouted-read.ts';
 import type { ChunkCache } from './port/local/chunk-cache.ts';
 import { LocalReader } from './port/local/local-reader.ts';
 import { RetentionHistory } from './port/local/retention-history.ts';
@@ -80,7 +78,6 @@ export class QueryBench {
   readonly stores = Array.from({ length: PARTITIONS }, () => new MemoryTarget());
   readonly benches: PartitionBench[];
   readonly local: LocalReader;
-  readonly remote: RemoteReader;
   /** Reads partition 0 locally, and partition 1 at a peer after a dead one. */
   readonly routed: RoutedReader;
   /** The gaps that catching up reports. */
@@ -110,9 +107,16 @@ export class QueryBench {
         }),
     );
     this.local = this.readerWith(undefined);
-    this.remote = new RemoteReader((request, signal) => serveRead(this.local, PARTITIONS, request, signal));
-    const peer = { local: this.local, partitionCount: PARTITIONS, clock: systemClock };
-    this.routed = new RoutedReader({
+    this.routed = this.routedOver(this.local);
+    onTestFinished(async () => {
+      await Promise.all(this.benches.map((bench) => bench.close()));
+    });
+  }
+
+  /** Returns a reader like {@link routed}, whose brokers both read from `local`. */
+  routedOver(local: LocalReader): RoutedReader {
+    const peer = { local, partitionCount: PARTITIONS, clock: systemClock };
+    return new RoutedReader({
       ...peer,
       clock: { ...systemClock, nowMs: () => this.now * 1_000 },
       servesAll: () => false,
@@ -126,9 +130,6 @@ export class QueryBench {
         if (address === 'dead') throw new Fault('unavailable', 'connection refused');
         yield* servePeerRead(peer, request, signal);
       },
-    });
-    onTestFinished(async () => {
-      await Promise.all(this.benches.map((bench) => bench.close()));
     });
   }
 

@@ -1,14 +1,6 @@
 export { moveHost, type MovedHost } from './redis/move-host.ts';
 export type { MovedStore, MoveHostOptions } from './redis/move-options.ts';
-export {
-  STORE_KINDS,
-  type MetricsStore,
-  type StoredHost,
-  type StoredRange,
-  type StoreIdentity,
-  type WriteOptions,
-  type WriteOutcome,
-} from './metrics-store.ts';
+export { STORE_KINDS, type MetricsStore, type StoreIdentity, type WriteOptions } from './metrics-store.ts';
 export { readHosts, type HostPage } from './read-hosts.ts';
 export { RedisHistory } from './redis/redis-history.ts';
 export { RedisLink } from './redis/redis-link.ts';

@@ -164,8 +164,8 @@ export type ServerFrame =
       /** The backends in use, for display: `{ store: "redis", config: "embedded" }`. */
       readonly backends: Readonly<Record<string, string>>;
       readonly status: SourceStatus;
-      /** The supported {@link LiveFeature}s. Older gateways omit the list. */
-      readonly features?: readonly string[];
+      /** The supported {@link LiveFeature}s. */
+      readonly features: readonly string[];
     }
   | {
       readonly type: 'snapshot';

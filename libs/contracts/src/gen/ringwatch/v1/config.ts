@@ -92,7 +92,7 @@ export interface ReportVersionsRequest {
   readonly families: readonly FamilyVersion[];
   /** At most 20. */
   readonly rejected: readonly RejectedDocument[];
-  /** True in the last report of a process that stops cleanly. Releases before 0.4.0 ignore it. */
+  /** True in the last report of a process that stops cleanly. */
   readonly stopped?: boolean | undefined;
 }
 

@@ -42,7 +42,7 @@ export interface GetLeadersReply {
    * every partition.
    */
   readonly leaders: readonly number[];
-  /** The brokers to which a client can fail over. Older brokers omit it. */
+  /** The brokers to which a client can fail over. */
   readonly members?: MemberAddresses | undefined;
 }
 
@@ -66,7 +66,7 @@ export interface Batch {
     | undefined;
   /**
    * Lets `Push` delay the batch by up to 200 ms, so that it shares a commit with the batches of other senders.
-   * Set it in a sender that reports at a fixed interval. Brokers before 0.5.0 ignore it.
+   * Set it in a sender that reports at a fixed interval.
    */
   readonly sharesCommit?: boolean | undefined;
 }
@@ -112,7 +112,7 @@ export interface PushSamplesRequest {
     | undefined;
   /**
    * The series come from a backup or an export of ringwatch, and may have the label "~part" of native
-   * histograms. Before cluster version 11, a batch with that label then fails as "old_cluster_version".
+   * histograms.
    */
   readonly exported?: boolean | undefined;
 }
@@ -125,7 +125,7 @@ export interface PushSamplesReply {
   readonly firstFault?:
     | ItemFault
     | undefined;
-  /** True if the broker also accepts version 2 of the batch, which refers to key lists. */
+  /** Always true: the broker also accepts version 2 of the batch, which refers to key lists. */
   readonly acceptsKeyLists?:
     | boolean
     | undefined;
@@ -800,10 +800,7 @@ export const IngestServiceService = {
     responseSerialize: (value: BatchAck): Buffer => Buffer.from(BatchAck.encode(value).finish()),
     responseDeserialize: (value: Buffer): BatchAck => BatchAck.decode(value),
   },
-  /**
-   * Stores samples of imported series. Idempotent. Every temporary failure is UNAVAILABLE, also before the
-   * cluster has version 7.
-   */
+  /** Stores samples of imported series. Idempotent. Every temporary failure is UNAVAILABLE. */
   pushSamples: {
     path: "/ringwatch.v1.IngestService/PushSamples" as const,
     requestStream: false as const,
@@ -820,10 +817,7 @@ export interface IngestServiceServer extends UntypedServiceImplementation {
   upload: handleClientStreamingCall<Batch, UploadReply>;
   /** Bidirectional streaming: each batch is acknowledged as soon as it is durable. */
   push: handleBidiStreamingCall<Batch, BatchAck>;
-  /**
-   * Stores samples of imported series. Idempotent. Every temporary failure is UNAVAILABLE, also before the
-   * cluster has version 7.
-   */
+  /** Stores samples of imported series. Idempotent. Every temporary failure is UNAVAILABLE. */
   pushSamples: handleUnaryCall<PushSamplesRequest, PushSamplesReply>;
 }
 
@@ -847,10 +841,7 @@ export interface IngestServiceClient extends Client {
   push(): ClientDuplexStream<Batch, BatchAck>;
   push(options: Partial<CallOptions>): ClientDuplexStream<Batch, BatchAck>;
   push(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<Batch, BatchAck>;
-  /**
-   * Stores samples of imported series. Idempotent. Every temporary failure is UNAVAILABLE, also before the
-   * cluster has version 7.
-   */
+  /** Stores samples of imported series. Idempotent. Every temporary failure is UNAVAILABLE. */
   pushSamples(
     request: PushSamplesRequest,
     callback: (error: ServiceError | null, response: PushSamplesReply) => void,
@@ -930,7 +921,7 @@ export type SelfReportServiceService = typeof SelfReportServiceService;
 export const SelfReportServiceService = {
   /**
    * Accepts only hosts named `ringwatch-system/ROLE/NAME`. With TLS, the role and the name must be those of
-   * the caller's certificate. Fails with FAILED_PRECONDITION before the cluster has version 7.
+   * the caller's certificate.
    */
   store: {
     path: "/ringwatch.v1.SelfReportService/Store" as const,
@@ -946,7 +937,7 @@ export const SelfReportServiceService = {
 export interface SelfReportServiceServer extends UntypedServiceImplementation {
   /**
    * Accepts only hosts named `ringwatch-system/ROLE/NAME`. With TLS, the role and the name must be those of
-   * the caller's certificate. Fails with FAILED_PRECONDITION before the cluster has version 7.
+   * the caller's certificate.
    */
   store: handleUnaryCall<Batch, BatchAck>;
 }
@@ -954,7 +945,7 @@ export interface SelfReportServiceServer extends UntypedServiceImplementation {
 export interface SelfReportServiceClient extends Client {
   /**
    * Accepts only hosts named `ringwatch-system/ROLE/NAME`. With TLS, the role and the name must be those of
-   * the caller's certificate. Fails with FAILED_PRECONDITION before the cluster has version 7.
+   * the caller's certificate.
    */
   store(request: Batch, callback: (error: ServiceError | null, response: BatchAck) => void): ClientUnaryCall;
   store(

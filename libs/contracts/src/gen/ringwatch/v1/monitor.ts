@@ -181,7 +181,7 @@ export interface TestReceiversRequest {
     | undefined;
   /**
    * The processes that send: all for "cluster", or the serving broker and its gateways for "broker". If absent,
-   * and at a broker of release 0.2.0, only the serving broker sends.
+   * only the serving broker sends.
    */
   readonly scope?: string | undefined;
 }
@@ -377,7 +377,7 @@ export interface Missing {
   readonly why: string;
   /**
    * "expired", "evicted", "lost", "corrupt", "conflict", "unreachable", "unavailable", "behind" or "limit".
-   * Later releases may add values. Brokers up to release 0eb16cb omit the field.
+   * Later releases may add values.
    */
   readonly cause?: string | undefined;
 }
@@ -468,7 +468,7 @@ export interface GetMetricsReply {
   readonly warnings?:
     | Warnings
     | undefined;
-  /** For steps, the reports behind each of them. Older brokers leave it unset. */
+  /** For steps, the reports behind each of them. */
   readonly stepSamples?:
     | StepSampleList
     | undefined;
@@ -550,11 +550,11 @@ export interface AggregateHostsReply {
   readonly warnings?:
     | Warnings
     | undefined;
-  /** Set if the request has `by`. Older brokers ignore that field and leave this one unset. */
+  /** Set if the request has `by`. */
   readonly groups?:
     | AggregateGroupList
     | undefined;
-  /** Confirms `only_reports`, which brokers up to release 0.2.0 ignore. */
+  /** True if `only_reports` was applied. */
   readonly onlyReports?:
     | boolean
     | undefined;
@@ -664,10 +664,7 @@ export interface Host {
     | number
     | undefined;
   /** Absent if the host has sent no samples. With samples only, the times above are those of its samples. */
-  readonly source?:
-    | HostSource
-    | undefined;
-  /** Absent from older brokers. */
+  readonly source?: HostSource | undefined;
   readonly kind?:
     | HostKind
     | undefined;
@@ -708,15 +705,15 @@ export interface ListHostsRequest {
   readonly includeUnlisted?:
     | boolean
     | undefined;
-  /** Selects only hosts with this source. Older brokers ignore it. */
+  /** Selects only hosts with this source. */
   readonly source?:
     | HostSource
     | undefined;
-  /** Selects only hosts of this kind. Older brokers ignore it. */
+  /** Selects only hosts of this kind. */
   readonly kind?:
     | HostKind
     | undefined;
-  /** Selects only retired hosts, or only the others. Older brokers ignore it. */
+  /** Selects only retired hosts, or only the others. */
   readonly retired?:
     | boolean
     | undefined;
@@ -738,7 +735,7 @@ export interface ListHostsReply {
   readonly completeness:
     | Completeness
     | undefined;
-  /** True if `only_hosts` was applied. Older brokers ignore that field and leave this one unset. */
+  /** True if `only_hosts` was applied. */
   readonly narrowed?: boolean | undefined;
 }
 
@@ -897,10 +894,7 @@ export interface Cluster {
     | ClusterLoad
     | undefined;
   /** True during the first start of a cluster, until its brokers have started and elected their leaders. */
-  readonly isForming?:
-    | boolean
-    | undefined;
-  /** Absent up to release 0.3.0. */
+  readonly isForming?: boolean | undefined;
   readonly backups?: ClusterBackups | undefined;
 }
 
@@ -1007,7 +1001,7 @@ export interface ClusterMember {
   readonly problem?:
     | string
     | undefined;
-  /** The broker's process name, with a suffix if several members share it. Absent below cluster version 8. */
+  /** The broker's process name, with a suffix if several members share it. Absent until it is announced. */
   readonly name?:
     | string
     | undefined;
@@ -1150,7 +1144,7 @@ export interface SubscribeRequest {
   readonly blocks: boolean;
   /**
    * Requests the matching samples of imported series instead of reports. The first event is then
-   * `Idle.streams_samples`; an older broker ignores this field. A reset has no contents.
+   * `Idle.streams_samples`. A reset has no contents.
    */
   readonly samples?:
     | SampleFilter
@@ -9604,7 +9598,6 @@ export const MonitorServiceClient = makeGenericClientConstructor(
   serviceName: string;
 };
 
-/** Since cluster version 10. */
 export type RetirementServiceService = typeof RetirementServiceService;
 export const RetirementServiceService = {
   /** Retires a host: it keeps its history, and raises no built-in alert until it reports again. Idempotent. */
@@ -9684,8 +9677,8 @@ export const RetirementServiceClient = makeGenericClientConstructor(
 export type DeletionServiceService = typeof DeletionServiceService;
 export const DeletionServiceService = {
   /**
-   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
-   * an error, some partitions may have deleted the series; repeat the call.
+   * Deletes the samples of the matching series in a range, or previews that. After an error, some
+   * partitions may have deleted the series; repeat the call.
    */
   deleteSeries: {
     path: "/ringwatch.v1.DeletionService/DeleteSeries" as const,
@@ -9712,8 +9705,8 @@ export const DeletionServiceService = {
 
 export interface DeletionServiceServer extends UntypedServiceImplementation {
   /**
-   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
-   * an error, some partitions may have deleted the series; repeat the call.
+   * Deletes the samples of the matching series in a range, or previews that. After an error, some
+   * partitions may have deleted the series; repeat the call.
    */
   deleteSeries: handleUnaryCall<DeleteSeriesRequest, DeleteSeriesReply>;
   /** Makes all brokers remove deleted series from their stores now, and returns the work that remains. */
@@ -9722,8 +9715,8 @@ export interface DeletionServiceServer extends UntypedServiceImplementation {
 
 export interface DeletionServiceClient extends Client {
   /**
-   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
-   * an error, some partitions may have deleted the series; repeat the call.
+   * Deletes the samples of the matching series in a range, or previews that. After an error, some
+   * partitions may have deleted the series; repeat the call.
    */
   deleteSeries(
     request: DeleteSeriesRequest,

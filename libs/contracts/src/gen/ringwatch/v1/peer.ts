@@ -72,7 +72,7 @@ export interface ForwardSamplesRequest {
   readonly checks: number;
   /** The samples are results of rules, and do not make their hosts count as alive. */
   readonly derived: boolean;
-  /** The client to whose share the new series count. Brokers up to release 0.2.0 do not set it. */
+  /** The client to whose share the new series count. */
   readonly sender?:
     | string
     | undefined;
@@ -110,7 +110,7 @@ export interface ReadRequest {
   /** The request of that kind, encoded as docs/internals/read-path.md describes. */
   readonly request: Buffer;
   /**
-   * Set by a routed reader, and encoded like `request`. The broker then refuses the partitions that it cannot
+   * Options of the routed reader, encoded like `request`. The broker refuses the partitions that it cannot
    * serve completely, instead of failing the read or reporting gaps, and sends heartbeats.
    */
   readonly routing?: Buffer | undefined;
@@ -242,8 +242,8 @@ export interface Part {
   /** Validated reports as a block (docs/internals/formats/block.md). */
   readonly block: Buffer;
   /**
-   * The admission checks that the leader runs for a sender without a replica, as a bit mask. Since cluster
-   * version 7. See docs/internals/write-path.md.
+   * The admission checks that the leader runs for a sender without a replica, as a bit mask. See
+   * docs/internals/write-path.md.
    */
   readonly checks?: number | undefined;
 }
@@ -3099,7 +3099,7 @@ export const PeerServiceService = {
     responseSerialize: (value: PartOutcome): Buffer => Buffer.from(PartOutcome.encode(value).finish()),
     responseDeserialize: (value: Buffer): PartOutcome => PartOutcome.decode(value),
   },
-  /** Forwards validated samples of one partition. Since cluster version 7. */
+  /** Forwards validated samples of one partition. */
   forwardSamples: {
     path: "/ringwatch.v1.PeerService/ForwardSamples" as const,
     requestStream: false as const,
@@ -3119,7 +3119,7 @@ export const PeerServiceService = {
     responseSerialize: (value: DeleteHostReply): Buffer => Buffer.from(DeleteHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteHostReply => DeleteHostReply.decode(value),
   },
-  /** Retires a host of a partition that the called broker leads. Since cluster version 10. */
+  /** Retires a host of a partition that the called broker leads. */
   forwardRetirement: {
     path: "/ringwatch.v1.PeerService/ForwardRetirement" as const,
     requestStream: false as const,
@@ -3130,7 +3130,7 @@ export const PeerServiceService = {
     responseSerialize: (value: RetireHostReply): Buffer => Buffer.from(RetireHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): RetireHostReply => RetireHostReply.decode(value),
   },
-  /** Appends a series deletion to a partition that the called broker leads. Since cluster version 9. */
+  /** Appends a series deletion to a partition that the called broker leads. */
   forwardDeletion: {
     path: "/ringwatch.v1.PeerService/ForwardDeletion" as const,
     requestStream: false as const,
@@ -3142,7 +3142,7 @@ export const PeerServiceService = {
       Buffer.from(ForwardDeletionReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): ForwardDeletionReply => ForwardDeletionReply.decode(value),
   },
-  /** Previews or applies the retention in a partition that the called broker leads. Since cluster version 10. */
+  /** Previews or applies the retention in a partition that the called broker leads. */
   forwardRetention: {
     path: "/ringwatch.v1.PeerService/ForwardRetention" as const,
     requestStream: false as const,
@@ -3236,7 +3236,7 @@ export const PeerServiceService = {
     responseSerialize: (value: ReadFrame): Buffer => Buffer.from(ReadFrame.encode(value).finish()),
     responseDeserialize: (value: Buffer): ReadFrame => ReadFrame.decode(value),
   },
-  /** Lists the partitions that the called broker leads. Since cluster version 7. */
+  /** Lists the partitions that the called broker leads. */
   getLeadership: {
     path: "/ringwatch.v1.PeerService/GetLeadership" as const,
     requestStream: false as const,
@@ -3276,14 +3276,14 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   getLoad: handleUnaryCall<GetLoadRequest, BrokerLoad>;
   /** Forwards reports. Each part holds reports of one partition and receives one outcome, in any order. */
   forward: handleBidiStreamingCall<Part, PartOutcome>;
-  /** Forwards validated samples of one partition. Since cluster version 7. */
+  /** Forwards validated samples of one partition. */
   forwardSamples: handleUnaryCall<ForwardSamplesRequest, ForwardSamplesReply>;
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
-  /** Retires a host of a partition that the called broker leads. Since cluster version 10. */
+  /** Retires a host of a partition that the called broker leads. */
   forwardRetirement: handleUnaryCall<ForwardRetirementRequest, RetireHostReply>;
-  /** Appends a series deletion to a partition that the called broker leads. Since cluster version 9. */
+  /** Appends a series deletion to a partition that the called broker leads. */
   forwardDeletion: handleUnaryCall<ForwardDeletionRequest, ForwardDeletionReply>;
-  /** Previews or applies the retention in a partition that the called broker leads. Since cluster version 10. */
+  /** Previews or applies the retention in a partition that the called broker leads. */
   forwardRetention: handleUnaryCall<ForwardRetentionRequest, ForwardRetentionReply>;
   /** As in MonitorService, for the called broker only. */
   cleanTombstones: handleUnaryCall<CleanTombstonesRequest, CleanTombstonesReply>;
@@ -3301,7 +3301,7 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   readHistory: handleServerStreamingCall<HistoryRequest, ReadFrame>;
   /** Reads partitions for a query that another broker coordinates. Any replica can serve it. */
   read: handleServerStreamingCall<ReadRequest, ReadFrame>;
-  /** Lists the partitions that the called broker leads. Since cluster version 7. */
+  /** Lists the partitions that the called broker leads. */
   getLeadership: handleUnaryCall<GetLeadershipRequest, GetLeadershipReply>;
   /** Describes how a host is stored. Only a broker that flushes the host's partition responds. */
   describeHost: handleUnaryCall<DescribeHostRequest, DescribeHostReply>;
@@ -3333,7 +3333,7 @@ export interface PeerServiceClient extends Client {
   forward(): ClientDuplexStream<Part, PartOutcome>;
   forward(options: Partial<CallOptions>): ClientDuplexStream<Part, PartOutcome>;
   forward(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<Part, PartOutcome>;
-  /** Forwards validated samples of one partition. Since cluster version 7. */
+  /** Forwards validated samples of one partition. */
   forwardSamples(
     request: ForwardSamplesRequest,
     callback: (error: ServiceError | null, response: ForwardSamplesReply) => void,
@@ -3364,7 +3364,7 @@ export interface PeerServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
   ): ClientUnaryCall;
-  /** Retires a host of a partition that the called broker leads. Since cluster version 10. */
+  /** Retires a host of a partition that the called broker leads. */
   forwardRetirement(
     request: ForwardRetirementRequest,
     callback: (error: ServiceError | null, response: RetireHostReply) => void,
@@ -3380,7 +3380,7 @@ export interface PeerServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RetireHostReply) => void,
   ): ClientUnaryCall;
-  /** Appends a series deletion to a partition that the called broker leads. Since cluster version 9. */
+  /** Appends a series deletion to a partition that the called broker leads. */
   forwardDeletion(
     request: ForwardDeletionRequest,
     callback: (error: ServiceError | null, response: ForwardDeletionReply) => void,
@@ -3396,7 +3396,7 @@ export interface PeerServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ForwardDeletionReply) => void,
   ): ClientUnaryCall;
-  /** Previews or applies the retention in a partition that the called broker leads. Since cluster version 10. */
+  /** Previews or applies the retention in a partition that the called broker leads. */
   forwardRetention(
     request: ForwardRetentionRequest,
     callback: (error: ServiceError | null, response: ForwardRetentionReply) => void,
@@ -3509,7 +3509,7 @@ export interface PeerServiceClient extends Client {
   /** Reads partitions for a query that another broker coordinates. Any replica can serve it. */
   read(request: ReadRequest, options?: Partial<CallOptions>): ClientReadableStream<ReadFrame>;
   read(request: ReadRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<ReadFrame>;
-  /** Lists the partitions that the called broker leads. Since cluster version 7. */
+  /** Lists the partitions that the called broker leads. */
   getLeadership(
     request: GetLeadershipRequest,
     callback: (error: ServiceError | null, response: GetLeadershipReply) => void,

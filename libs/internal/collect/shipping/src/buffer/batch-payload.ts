@@ -5,7 +5,7 @@ import { fromWire, upgradeReport, type Report, type SchemaTable } from '@ringwat
 
 /**
  * @param table the schemas of earlier records of the segment; new ones are added. Their keys are not
- *   validated, because they follow the rules of release 529322a.
+ *   validated, because version 1 allowed keys that are not canonical.
  */
 export function decodeBatchPayload(payload: Buffer, table: SchemaTable): Report[] {
   const batch = Batch.decode(payload);

@@ -15,7 +15,7 @@ export interface BufferedBatch extends Pick<TakenRecords<unknown>, 'done' | 'hol
   readonly reports: readonly Report[];
 }
 
-/** The version, written by release 529322a, whose payload is a protobuf `Batch`. */
+/** The version whose payload is a protobuf `Batch`. */
 const BATCH_VERSION = 1;
 /** Keeps a batch, including its schema keys, well below the 4 MiB message limit. */
 const TAKE_BYTES_MAX = 1024 * 1024;

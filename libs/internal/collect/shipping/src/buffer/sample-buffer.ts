@@ -22,7 +22,7 @@ import {
 /** Small records are sent together, up to these limits. The bytes are counted after compression. */
 const TAKE_SAMPLES_MAX = 5_000;
 const TAKE_BYTES_MAX = 128 * 1024;
-/** The version, written up to release 0.3.0, whose records have the key of every sample. */
+/** The version whose records have the key of every sample. */
 const KEYED_VERSION = 1;
 
 /** A key list is in the first record of the segment that uses it. */

@@ -22,7 +22,7 @@ test('reports of several schemas round-trip in a fraction of their size', () => 
   expect(unpackResponse('host-7', { ...packed, reports: [] }).map(toPlain)).toEqual(changed.map(toPlain));
 });
 
-test('a response from an earlier release holds plain reports instead of chunks', () => {
+test('a response without chunks holds plain reports', () => {
   const some = reports.slice(0, 3);
   expect(unpackResponse('host-7', { ...toWire(some), chunks: [] }).map(toPlain)).toEqual(some.map(toPlain));
 });

@@ -31,7 +31,7 @@ export function packResponse(reports: readonly Report[]): PackedResponse {
 }
 
 /**
- * Decodes the response to a request for packed reports. Earlier releases respond with plain reports.
+ * Decodes the response to a request for packed reports. A response with steps has plain reports instead.
  * @throws {Fault} `data_loss` if the response is corrupt.
  */
 export function unpackResponse(hostId: string, response: PackedResponse & WireReports): Report[] {

@@ -6,8 +6,6 @@
 import { BitReader, BitWriter } from './bits.ts';
 import type { ByteWriter } from './byte-writer.ts';
 
-/** Maximum encoded size of one value. */
-export const XOR_BYTES_MAX = 11;
 const LEADING_BITS = 5;
 const LENGTH_BITS = 6;
 

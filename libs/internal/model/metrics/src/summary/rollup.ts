@@ -45,7 +45,7 @@ export interface Rollup {
   dips: number;
   /**
    * The last value plus the dips since the last reset. Default: `last`. The rule `counter` keeps dips out of
-   * `loss`, because release 3ab8ab0 reads any loss as a reset of the whole counter.
+   * `loss`, because a stored summary has no field for `dips`.
    */
   level?: number;
   /** The factor in `sum`: {@link LARGE_SCALE} if the sum is outside the range of float64. Default: 1. */

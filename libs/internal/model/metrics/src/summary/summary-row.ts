@@ -40,7 +40,7 @@ export function readRow(stats: Float64Array, at: number, isCounter: boolean, int
   into.min = stats[at + 1] as number;
   into.max = stats[at + 2] as number;
   into.sum = stats[at + 3] as number;
-  // Release 3ab8ab0 stored an overflow as Infinity. The sum can be recovered if all values are equal.
+  // A stored sum may have overflowed to Infinity. The sum can be recovered if all values are equal.
   const isRecovered = !Number.isFinite(into.sum) && into.min === into.max;
   if (isRecovered) into.sum = into.min * (count * LARGE_SCALE);
   if (isRecovered || count < 1) into.sumScale = LARGE_SCALE;

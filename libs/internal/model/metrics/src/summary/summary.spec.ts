@@ -1,9 +1,11 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
+import { Average } from '../aggregations/average.ts';
 import { increaseBetween } from '../counter.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
-import { increaseFrom, increaseOf } from './counter-stats.ts';
+import { increaseWithin } from './rollup.ts';
+import { createRowRollup, readRow } from './summary-row.ts';
 import { joinSummaries, STATS, summaryOf, type Summary } from './summary.ts';
 
 function report(timestamp: number, metrics: Readonly<Record<string, number>>): Report {
@@ -17,10 +19,31 @@ function statsOf(summary: Summary | undefined, key: string): number[] {
   return Array.from((summary as Summary).stats.subarray(at, at + STATS));
 }
 
+function increaseOf(stats: Float64Array, at: number): number {
+  return increaseWithin(readRow(stats, at, true, createRowRollup()));
+}
+
 test('a gauge is summarised as count, min, max, sum and last; decimal sums are exact', () => {
   const summary = summaryOf([0.1, 0.2, 0.7, Number.NaN].map((load1, i) => report(i, { load1 })));
   expect(summary?.reports).toBe(4);
   expect(statsOf(summary, 'load1')).toEqual([3, 0.1, 0.7, 1, 0.7]);
+});
+
+test('an infinite value makes the mean infinite, from values and from their summary', () => {
+  const values = [Infinity, 1];
+  const average = new Average();
+  for (const value of values) average.add(value);
+  expect(average.take()).toBe(Infinity);
+  const { stats } = summaryOf(values.map((load1, i) => report(i, { load1 }))) as Summary;
+  average.join(readRow(stats, 0, false, createRowRollup()));
+  expect(average.take()).toBe(Infinity);
+});
+
+test('the mean of equal values is recovered from a summary that has an infinite sum', () => {
+  const stats = Float64Array.of(2, 1.5e308, 1.5e308, Infinity, 1.5e308);
+  const average = new Average();
+  average.join(readRow(stats, 0, false, createRowRollup()));
+  expect(average.take()).toBe(1.5e308);
 });
 
 test('a counter is summarised as count, first, level, loss and last', () => {
@@ -44,10 +67,9 @@ test('a counter that dips and then resets never has a negative increase', () => 
   );
   const joined = spans.reduce(joinSummaries);
   expect(increaseOf(joined.stats, 0)).toBe(5);
-  expect(increaseFrom(1_000, (spans[1] as Summary).stats, 0)).toEqual({ counted: 5, level: 5 });
 });
 
-test('a dip raises the level and is not a loss, which release 3ab8ab0 would read as a reset', () => {
+test('a dip raises the level and is not a loss', () => {
   const summary = summaryOf([500.1, 500.07, 500.3, 500.41].map((n_total, i) => report(i, { n_total })));
   expect(statsOf(summary, 'n_total')).toEqual([4, 500.1, 500.44, 0, 500.41]);
 });

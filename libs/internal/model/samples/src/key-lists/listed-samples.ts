@@ -1,6 +1,6 @@
 /** Samples whose keys are in a {@link KeyList}. An agent holds samples in this form from the scrape on. */
 import type { MetricMetadata } from '../metric-metadata.ts';
-import { HostSamples } from '../sample-batch.ts';
+import type { HostSamples } from '../sample-batch.ts';
 import { splitSamples } from '../split-samples.ts';
 import { listKeys, type KeyList, type ListSpan } from './key-list.ts';
 
@@ -61,15 +61,6 @@ export function listSamples(samples: HostSamples): ListedSamples[] {
     groups.push(...groupSamples(spans, Float64Array.from(samples.timesMs.slice(from, to)), values));
   }
   return groups;
-}
-
-/** Reverses {@link listSamples}. The host id is empty: a broker derives the host from each key. */
-export function expandSamples(groups: readonly ListedSamples[]): HostSamples {
-  const samples = new HostSamples('');
-  for (const group of groups)
-    for (const [i, key] of group.list.readKeys().entries())
-      samples.add(key, timeAt(group, i), group.values[i] as number, group.isStale);
-  return samples;
 }
 
 export function timeAt({ timesMs }: ListedSamples, position: number): number {

@@ -36,8 +36,8 @@ export interface Backup {
 }
 
 /**
- * An older reader would skip a newer part silently, so a backup has the version of its newest part.
- * Silences, retirements and the server's files do not count, so that older releases still restore the rest.
+ * A reader skips an unknown part silently, so a backup has the version of its newest part. Silences,
+ * retirements and the server's files do not count, because the data can be restored without them.
  */
 export const BACKUP_VERSIONS = { withoutSamples: 2, withSamples: 3, withSampleRollups: 4 };
 const VERSION_MAX = BACKUP_VERSIONS.withSampleRollups;

@@ -14,7 +14,6 @@ function configSyncWith(stored: readonly ConfigDocument[], fault: string | null 
       written.push(`${changes.length} ${changes[0]?.family}`);
       return { applied: changes };
     }
-    if (path === 'config/query-storages' && fault !== null) throw new Failure('old', 1, 'family_unknown');
     if (method === 'PUT') return written.push(path);
     if (path === 'status') return { authority: { fault } };
     if (path === 'config/access') throw new Failure('forbidden');

@@ -48,8 +48,6 @@ export async function readConfiguration(
       for (const cause of unreadable) onGap(`the current value of a configuration document: ${cause}`);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      // An older config-sync has no query families, so the backup lacks nothing.
-      if (error.reason === 'family_unknown') continue;
       onGap(`the configuration family ${family}: ${error.message}`);
     }
   }
@@ -91,7 +89,7 @@ export async function restoreConfiguration(
     const path = `config/${encodeURIComponent(document.family)}/${encodeURIComponent(document.key)}`;
     const content = { headers: { 'if-none-match': '*' }, value: document.value };
     const written = configSync.request('PUT', path, content).catch((error: Failure) => {
-      // Earlier releases stored any text as a rule. An older config-sync does not know the parameter.
+      // A backup may hold a rule that does not pass today's checks.
       if (!/^(promql|template)_/.test(error.reason ?? '')) throw error;
       return configSync.request('PUT', `${path}?allowBroken=true`, content);
     });

@@ -3,7 +3,7 @@ import { BrokerQueries } from '@ringwatch/broker-client';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { causeOfGap, encodeBlock, type Report } from '@ringwatch/metrics';
-import { EXIT, Failure, retryRead, type BrokerApi, type SystemDescription } from '@ringwatch/operator-client';
+import { EXIT, Failure, retryRead, type BrokerApi } from '@ringwatch/operator-client';
 import { callReplicas, locateReplicas, onLeader, retryTransient } from '../transfer/replica-client.ts';
 import { readStored } from '../transfer/stored-duplicates.ts';
 
@@ -14,22 +14,19 @@ const OUTAGES: readonly unknown[] = ['unreachable', 'unavailable', 'behind'];
 type KnownHost = BrokerResponses['prepareRestore']['hosts'][number] & { readonly partition: number };
 
 export interface RefillTarget {
-  /** The hosts that had reports before the restore. Undefined if the brokers do not list them. */
+  /** The hosts that had reports before the restore. Undefined if the caller may not list them. */
   readonly hosts: ReadonlyMap<string, KnownHost> | undefined;
   /** Returns the stored reports at the timestamps of `reports`. @throws {Fault} during an outage. */
   readonly read: (hostId: string, reports: readonly Report[]) => Promise<ReadonlyMap<number, Report>>;
-  /** Undefined if the cluster's version or the caller's rights allow no refill. */
+  /** Undefined if the caller's rights allow no refill. */
   readonly refill:
     | ((hostId: string, reports: readonly Report[]) => Promise<BrokerResponses['refillReports']>)
     | undefined;
   readonly close: () => void;
 }
 
-export async function openRefillTarget(
-  broker: BrokerApi,
-  { refillsReports }: Pick<SystemDescription, 'refillsReports'>,
-): Promise<RefillTarget> {
-  const hosts = refillsReports === undefined ? undefined : await prepareReplicas(broker);
+export async function openRefillTarget(broker: BrokerApi): Promise<RefillTarget> {
+  const hosts = await prepareReplicas(broker);
   const link = await broker.link();
   const queries = new BrokerQueries({ ...link, deadlineMs: QUERY_DEADLINE_MS, triesAllBrokers: true });
   const refill: RefillTarget['refill'] = (hostId, reports) =>
@@ -42,12 +39,12 @@ export async function openRefillTarget(
   return {
     hosts,
     read: (hostId, reports) => readComplete(queries, hostId, reports),
-    refill: refillsReports === true && hosts !== undefined ? refill : undefined,
+    refill: hosts === undefined ? undefined : refill,
     close: () => queries.close(),
   };
 }
 
-/** Returns undefined if a broker of an older release lacks the route, or the caller lacks a right. */
+/** Returns undefined if the caller lacks a right. */
 async function prepareReplicas(broker: BrokerApi): Promise<RefillTarget['hosts']> {
   try {
     const responses = await callReplicas(broker, (replica) => replica.prepare());

@@ -1,11 +1,9 @@
 import { Fault } from '@ringwatch/kernel';
-import { encodeRollupRecord, rollupRecordToJson, summaryOf, type Summary } from '@ringwatch/metrics';
 import { reportOf } from '@ringwatch/metrics/fake';
 import { Failure } from '@ringwatch/operator-client';
 import { expect, test } from 'vitest';
 import type { RefillTarget } from './refill-target.ts';
 import { ReportRefill } from './report-refill.ts';
-import { hasAllRollups } from './stored-rollups.ts';
 
 type Metrics = Record<string, number>;
 
@@ -21,8 +19,8 @@ async function restore(stored: Metrics, target: Partial<RefillTarget> = {}) {
   return { sent, gaps: refill.gaps, warnings: [...refill.warnings] };
 }
 
-test('a cluster that cannot refill fails a restore only if it lacks values', async () => {
-  expect((await restore({ a: 1 })).gaps).toEqual([expect.stringMatching(/1 deleted value.*finalise/)]);
+test('a restore that may not refill fails only if the cluster lacks values', async () => {
+  expect((await restore({ a: 1 })).gaps).toEqual([expect.stringMatching(/1 deleted value.*operate/)]);
   expect(await restore({ a: 1, b: 2 })).toMatchObject({ sent: 1, gaps: [] });
 });
 
@@ -49,19 +47,8 @@ test('a drop rule that keeps deleted values out is named', async () => {
   expect((await restore({ a: 1 }, { refill })).warnings).toEqual([expect.stringContaining('dropSeries')]);
 });
 
-test('an hour that still lacks a series after its merge is detected', async () => {
-  const toRecords = (metrics: Metrics) => {
-    const hours = new Map([[0, summaryOf([reportOf('h', 1, metrics)]) as Summary]]);
-    const record = rollupRecordToJson(encodeRollupRecord(0, hours));
-    return [{ ...record, schemas: [...record.schemas] }];
-  };
-  const routes = { readRollups: async () => ({ records: toRecords({ a: 1 }), corruptDays: [] }) };
-  expect(await hasAllRollups(routes, { hostId: 'h', records: toRecords({ a: 1 }) })).toBe(true);
-  expect(await hasAllRollups(routes, { hostId: 'h', records: toRecords({ a: 1, b: 2 }) })).toBe(false);
-});
-
-test('an absent report that the log may have is named if the cluster cannot refill it', async () => {
+test('an absent report that the log may have is named if the restore may not refill it', async () => {
   const hosts = new Map([['h', { hostId: 'h', partition: 0, loggedFrom: 1, latest: 2 }]]);
   const { warnings } = await restore({}, { hosts, read: async () => new Map() });
-  expect(warnings).toEqual([expect.stringContaining('finalise')]);
+  expect(warnings).toEqual([expect.stringContaining('"operate"')]);
 });

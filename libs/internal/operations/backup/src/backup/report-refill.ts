@@ -19,9 +19,9 @@ import type { RefillTarget } from './refill-target.ts';
 /** A refill has about this much, which is 1 MiB of values, or of the keys of changing schemas. */
 const BATCH_MAX = { reports: 2_048, bytes: 1024 * 1024 };
 
+const REMEDY = 'restore again with the rights "operate" and "read"';
 const LOGGED_WARNING =
-  'reports that expired while the log still has them count as duplicates, and stay missing; ' +
-  'run ringwatch finalise, and restore again';
+  `reports that expired while the log still has them count as duplicates, ` + `and stay missing; ${REMEDY}`;
 
 type Page = readonly (PlainReport | SampleLine)[];
 
@@ -43,9 +43,7 @@ export class ReportRefill {
   /** One sentence for each reason why values were not restored. */
   get gaps(): string[] {
     if (this.#missing === 0) return [...this.#problems];
-    const gap =
-      `cannot restore ${plural(this.#missing, 'deleted value')} into existing reports; ` +
-      'upgrade all brokers, run ringwatch finalise, and restore again with the rights "operate" and "read"';
+    const gap = `cannot restore ${plural(this.#missing, 'deleted value')} into existing reports; ${REMEDY}`;
     return [gap, ...this.#problems];
   }
 

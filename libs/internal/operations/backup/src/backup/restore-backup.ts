@@ -104,7 +104,7 @@ export async function restoreParts(
     if (!(error instanceof Failure) || error.exitCode === EXIT.unavailable) throw error;
     return error;
   });
-  const target = await openRefillTarget(broker, system instanceof Failure ? {} : system);
+  const target = await openRefillTarget(broker);
   const refill = new ReportRefill(target);
   const refilling = { ...options, refill, send: (pages: Pages) => options.send(refill.pages(pages)) };
   const restoring =
@@ -162,10 +162,7 @@ async function restoreAll(
       replay.pages(readPart(store, backup.files)),
       samples.pages(readPart(store, sampleFiles)),
     );
-    // Before `finalise`, a report from the future would make its host's current reports late.
-    const imported = await options.send(
-      system.refillsReports ? admitFutureRows(rows, session, options.log) : rows,
-    );
+    const imported = await options.send(admitFutureRows(rows, session, options.log));
     const rollupFiles = backup.parts?.sampleRollups;
     const rollupHosts = await restoreSampleRollups(readPart(store, rollupFiles), session, anchors, options);
     if (sealed !== undefined || adopt) await session.adoptBlocks();
@@ -255,14 +252,14 @@ async function restoreDocuments(
   return restoreConfiguration(configSync, documents, !system.isShared || options.sameRedis === true);
 }
 
-/** For a broker of an older release, or a token without the right `operate`: the usual limits apply. */
+/** For a token without the right `operate`: the usual limits apply. */
 async function restoreWithinLimits(
   store: PartStore,
   { files, parts }: Backup,
   cause: Failure,
   { send, log }: RestoreOptions,
 ): Promise<Restored> {
-  const needs = 'a full restore needs a current broker and the right "operate"';
+  const needs = 'a full restore needs the right "operate"';
   const data = parts?.samples === undefined ? 'reports' : 'reports and samples';
   const gap = `only ${data} within the ingest limits are restored; ${needs}: ${cause.message}`;
   if (parts === undefined) log(gap);

@@ -1,4 +1,4 @@
-/** Keeps all active brokers in restore mode, and sends rollups to each store. */
+/** Keeps all active brokers in restore mode during a restore. */
 import { isReplaced } from '@ringwatch/cluster';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
@@ -12,7 +12,6 @@ import {
   type Retention,
   type SystemDescription,
 } from '@ringwatch/operator-client';
-import { hasAllRollups } from './stored-rollups.ts';
 import { callReplicas, changeBucket, locateReplicas } from '../transfer/replica-client.ts';
 
 /** A broker's lease lasts 60 s; a restarted broker is back in the mode after this time. */
@@ -25,19 +24,14 @@ export class RestoreSession {
   readonly gaps = new Set<string>();
   readonly #broker: BrokerApi;
   readonly #brokers: readonly BackupRoutes[];
-  /** The brokers that must receive the rollups. */
-  readonly #stores: readonly BackupRoutes[];
-  /** A broker of release 0.3.0 adds no series to an hour that it has, and reports success. */
-  #checksRollups = false;
   readonly #timer: NodeJS.Timeout;
   readonly #openedMs = performance.now();
   #futureMs = 0;
   #renewal: Promise<unknown> = Promise.resolve();
 
-  private constructor(broker: BrokerApi, brokers: readonly BackupRoutes[], isOneEnough: boolean) {
+  private constructor(broker: BrokerApi, brokers: readonly BackupRoutes[]) {
     this.#broker = broker;
     this.#brokers = brokers;
-    this.#stores = isOneEnough ? brokers.slice(0, 1) : brokers;
     this.#timer = setInterval(() => {
       const renewals = brokers.map((broker) => broker.renewRestoreMode(this.#futureMs));
       this.#renewal = Promise.allSettled([this.#renewal, ...renewals]).then(() => undefined);
@@ -45,12 +39,10 @@ export class RestoreSession {
   }
 
   /** The caller must {@link close} the session. */
-  static async open(broker: BrokerApi, system: SystemDescription): Promise<RestoreSession> {
-    const { isShared, forwardsRollups = isShared } = system;
+  static async open(broker: BrokerApi, { isShared }: SystemDescription): Promise<RestoreSession> {
     const { members } = await broker.cluster();
     const brokers = broker.reachActive(members).map((one) => new BackupRoutes(one));
-    const session = new RestoreSession(broker, brokers, forwardsRollups);
-    session.#checksRollups = system.refillsReports !== true;
+    const session = new RestoreSession(broker, brokers);
     for (const member of isShared ? [] : members) {
       if (member.state !== 'down' || isReplaced(member, members)) continue;
       const remedy = 'restore again when it is back, or remove it with ringwatch leave';
@@ -89,13 +81,10 @@ export class RestoreSession {
     await Promise.all(this.#brokers.map((broker) => broker.renewRestoreMode(futureMs)));
   }
 
+  /** One broker forwards the rollups to every store of their partition. */
   async mergeRollups(rollups: HostRollups): Promise<void> {
     try {
-      await Promise.all(this.#stores.map((store) => store.mergeRollups(rollups)));
-      if (this.#checksRollups && !(await hasAllRollups(new BackupRoutes(this.#broker), rollups)))
-        this.gaps.add(
-          'cannot restore deleted series into hourly rollups; upgrade all brokers, and restore again',
-        );
+      await this.#brokers[0]?.mergeRollups(rollups);
     } catch (error) {
       if (!(error instanceof Failure) || error.reason !== 'no_packed_history') throw error;
       this.gaps.add('hosts whose route has the layout "raw" get no hourly rollups');

@@ -10,7 +10,7 @@ function hostWith(fields: Partial<Host>): Host {
   return { hostId: 'old', status: HostStatus.OFFLINE, labels: {}, ...times, ...fields };
 }
 
-/** Lists one host per page, and ignores the filter as an older broker does. */
+/** Lists one host per page, whatever the filter. */
 function clusterWith(hosts: readonly Host[], refusal?: Fault) {
   const retired: string[] = [];
   const listHosts = async ({ after }: ListHostsRequest) => {
@@ -48,7 +48,7 @@ test.each<[string, Partial<Host>, string[], number]>([
 });
 
 test('a refused retirement is a gap', async () => {
-  const cluster = clusterWith([hostWith({})], new Fault('failed_precondition', 'run ringwatch finalise'));
+  const cluster = clusterWith([hostWith({})], new Fault('permission_denied', 'a right is missing'));
   const { gaps } = await restoreRetirements(cluster, [RETIRED]);
-  expect(gaps).toEqual(['cannot restore up to 1 retirement: run ringwatch finalise']);
+  expect(gaps).toEqual(['cannot restore up to 1 retirement: a right is missing']);
 });

@@ -70,7 +70,6 @@ function hasReturned(host: Host, { firstSeenMs, atMs, latestMs }: BackupRetireme
   return host.source !== HostSource.SAMPLES && toMs(host.latestTimestamp) > Math.max(atMs, latestMs);
 }
 
-/** An older broker ignores the filter of the request. */
 function toRetirement(host: Host): BackupRetirement[] {
   const { hostId, retiredAtMs: atMs, retiredBy: by = '', firstSeenMs } = host;
   return atMs === undefined ? [] : [{ hostId, by, atMs, firstSeenMs, latestMs: toMs(host.latestTimestamp) }];

@@ -108,7 +108,7 @@ export async function writeParts(
     };
     // Rollups come last, so that they cover the reports that expired during the backup.
     const rollups = await writeRollups('rollups', 'reported', source.hostIds);
-    const spans = system?.hasImportedRollups === true ? await series.hosts() : [];
+    const spans = system === undefined ? [] : await series.hosts();
     const importing = spans.map(({ hostId }) => hostId);
     const sampleRollups = await writeRollups('sample-rollups', 'imported', importing);
     const hasSampleRollups = sampleRollups.length > 0;
@@ -128,7 +128,7 @@ export async function writeParts(
         configuration,
         ...(hasSamples && { samples, metadata }),
         ...(hasSampleRollups && { sampleRollups }),
-        ...(system?.servesBlocks === true && { silences }),
+        ...(system !== undefined && { silences }),
         ...(retirements.length > 0 && { retirements }),
         ...(server.length > 0 && { server }),
       },
@@ -153,12 +153,12 @@ class BackupSource {
     this.#options = options;
   }
 
-  /** Undefined when the broker is of an older release, or the token lacks the right `operate`. */
+  /** Undefined when the token lacks the right `operate`. */
   async describe(): Promise<SystemDescription | undefined> {
     try {
       return await new BackupRoutes(this.#broker).describe();
     } catch (error) {
-      this.#addFailure('all hourly rollups, which need a current broker and the right "operate"', error);
+      this.#addFailure('all hourly rollups, which need the right "operate"', error);
       return undefined;
     }
   }
@@ -184,10 +184,8 @@ class BackupSource {
   }
 
   async *silences(system: SystemDescription | undefined): AsyncGenerator<string[]> {
-    if (system?.servesBlocks !== true)
-      return this.#options.log(
-        'the backup has no silences, which need a current broker and the right "operate"',
-      );
+    if (system === undefined)
+      return this.#options.log('the backup has no silences, which need the right "operate"');
     try {
       const silences = await new BackupRoutes(this.#broker).listSilences();
       if (silences.length > 0) yield silences.map((silence) => JSON.stringify(silence));

@@ -56,8 +56,7 @@ export async function restoreIncremental(
   options: RestoreOptions,
 ): Promise<RestoredIncremental> {
   const { log } = options;
-  const { servesBlocks = false, isShared } = await new BackupRoutes(broker).describe();
-  if (!servesBlocks) throw new Failure('these brokers cannot restore an incremental backup; upgrade them');
+  const { isShared } = await new BackupRoutes(broker).describe();
   const target = new BlockTarget(broker, await locateReplicas(broker), isShared);
   const counts = { copied: 0, rewritten: 0, replayed: 0, present: 0, expired: 0 };
   const folder = await createScratchFolder();

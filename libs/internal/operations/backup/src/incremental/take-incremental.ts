@@ -1,7 +1,7 @@
 /** `ringwatch store backup --incremental`. */
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { VERSIONING_WARNING } from '@ringwatch/history-blocks';
-import { BackupRoutes, Failure, type BrokerApi } from '@ringwatch/operator-client';
+import { BackupRoutes, type BrokerApi } from '@ringwatch/operator-client';
 import { writeParts, type BackupOptions } from '../backup/take-backup.ts';
 import { locateReplicas } from '../transfer/replica-client.ts';
 import { protectParts } from './destination.ts';
@@ -21,11 +21,7 @@ export async function takeIncremental(
 ): Promise<BackupSummary> {
   const { everyMs, log } = options;
   const routes = new BackupRoutes(broker);
-  const { servesBlocks = false, isShared } = await routes.describe();
-  if (!servesBlocks)
-    throw new Failure(
-      'these brokers cannot serve an incremental backup; upgrade them, or omit --incremental',
-    );
+  const { isShared } = await routes.describe();
   // The start is recorded too, so that a schedule alerts even if it never succeeds.
   const record = async (isComplete: boolean): Promise<void> => {
     if (everyMs === undefined) return;

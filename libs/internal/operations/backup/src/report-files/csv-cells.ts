@@ -4,9 +4,9 @@
  * A spreadsheet evaluates a cell that starts with `=`, `+`, `-` or `@`, so export puts an apostrophe before
  * such a host id, and import removes it. A canonical series key never starts with one of these characters.
  *
- * Older releases wrote every host id literally, also one with a leading apostrophe or surrounding spaces.
- * Import recognises their rows with {@link literalRow}. They never quoted the timestamp, so export quotes it
- * to mark a row that has an escaped host id.
+ * An export without escaping has every host id literally, also one with a leading apostrophe or surrounding
+ * spaces. Import recognises its rows with {@link literalRow}. They never quote the timestamp, so export
+ * quotes it to mark a row that has an escaped host id.
  */
 import { CSV_FORMULA, spreadsheetCell, textCell } from '@ringwatch/kernel/text';
 
@@ -24,7 +24,7 @@ export function unescapeHost(cell: string): string {
   return cell.startsWith("'") && CSV_FORMULA.test(cell) ? cell.slice(1) : cell;
 }
 
-/** Returns the row that a release without escaping exported for these values. */
+/** Returns the row that an export without escaping has for these values. */
 export function literalRow(hostId: string, timestamp: number, metric: string, value: number): string {
   return `${textCell(hostId)},${timestamp},${textCell(metric)},${valueCell(value)}\n`;
 }

@@ -74,7 +74,7 @@ export class CsvRows {
     throw refuse('is not a finite decimal number; write it like 1234.5, without a unit');
   }
 
-  /** Keeps the host id as written if the row is exactly what an older release exported for that id. */
+  /** Keeps the host id as written if the row is exactly what an export without escaping has for that id. */
   #withLiteralHost(row: MetricRow, cell: string, raw: string): MetricRow {
     const hostId = raw.startsWith('"') ? cell : raw.slice(0, raw.indexOf(','));
     if (hostId === row.hostId || raw !== literalRow(hostId, row.timestamp, row.metric, row.value)) return row;

@@ -50,7 +50,7 @@ export async function readDataFolder(data: string, isListening: boolean): Promis
   const collector = new FileCollector();
   await collector.addFolder(join(data, 'secrets'));
   for (const [name, syntax] of OWN_FILES) await collector.add(join(data, name), syntax);
-  // The launcher of release 0.4.0 records no start, and saves no flag.
+  // Without a record of the last start, no flag is known to be saved.
   const { unsaved } = readJson<{ unsaved: string[] }>(join(data, 'last-start.json'));
   const lacking = unsaved?.filter((name) => name !== 'listen').join(', ') ?? 'the flags of ringwatch start';
   return {

@@ -161,9 +161,8 @@ export async function pushSamples(client: SampleClient, batch: Buffer): Promise<
     try {
       return await client.send(batch, new AbortController().signal);
     } catch (error) {
-      const { code, retryable, reason, detail, retryAfterMs = PUSH_RETRY_MS } = toFault(error);
-      if (code === 'unimplemented') throw new Failure('these brokers cannot store samples; upgrade them');
-      if ((!retryable && code !== 'deadline_exceeded') || reason === 'old_cluster_version') throw error;
+      const { code, retryable, detail, retryAfterMs = PUSH_RETRY_MS } = toFault(error);
+      if (!retryable && code !== 'deadline_exceeded') throw error;
       log(`${detail}; trying again`);
       await delay(retryAfterMs);
     }

@@ -57,13 +57,6 @@ test('a gap is listed once per host', async () => {
   expect(stored.gaps.listed).toEqual(['db lacks history: no disk', 'web lacks history: no disk']);
 });
 
-test('brokers of an earlier release have no samples', async () => {
-  const unknownKind = (): never => {
-    throw new Fault('unimplemented', 'no such kind');
-  };
-  expect((await read({}, unknownKind)).times).toEqual({});
-});
-
 test('a limit that even the shortest slice exceeds is an error', async () => {
   const full = (request: Partial<QueryRequest>): unknown =>
     respond(request.kind === 'samples' ? { ...request, startMs: 0, endMs: Infinity } : request);

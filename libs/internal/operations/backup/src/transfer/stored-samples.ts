@@ -46,14 +46,7 @@ export class StoredSamples extends HostExport {
   async hosts(): Promise<SampleHost[]> {
     const { hosts, from, to } = this.wanted;
     const isWanted = compileGlob(hosts);
-    const all = await this.#query<SampleHost>(
-      { kind: 'sample_hosts' },
-      'the list of hosts with samples',
-    ).catch((error: unknown) => {
-      // Brokers of earlier releases have no samples.
-      if (toFault(error).code === 'unimplemented') return [];
-      throw error;
-    });
+    const all = await this.#query<SampleHost>({ kind: 'sample_hosts' }, 'the list of hosts with samples');
     return all
       .map((host) => clampSpan(host, { start: from, end: to }))
       .filter(({ hostId, firstMs, lastMs }) => isWanted(hostId) && firstMs <= lastMs);

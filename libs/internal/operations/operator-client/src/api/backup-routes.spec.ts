@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { BrokerApi } from './broker-api.ts';
 import { BackupRoutes } from './backup-routes.ts';
 
-test('the history is settled at every active broker, and an older broker causes no error', async () => {
+test('the history is settled at every active broker, and a failure causes no error', async () => {
   const members: object[] = [];
   const settled: string[] = [];
   const listen = async (id: string, state: string, status: number) => {

@@ -3,17 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { compileGlob } from '@ringwatch/kernel';
 import type { JsonRollupRecord } from '@ringwatch/metrics';
-import type { AddedLater } from './added-later.ts';
 import { Failure, type BrokerApi } from './broker-api.ts';
 import { EXIT } from './exit-codes.ts';
 
 /** Report retention by glob of host ids; the first match applies. */
 export type Retention = SystemDescription['retention'];
 
-export type SystemDescription = AddedLater<
-  BrokerResponses['describeBackup'],
-  'forwardsRollups' | 'hasImportedRollups' | 'servesBlocks' | 'refillsReports'
->;
+export type SystemDescription = BrokerResponses['describeBackup'];
 
 export type RestoreModeState = BrokerResponses['renewRestoreMode'];
 

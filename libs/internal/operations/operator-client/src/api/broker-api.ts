@@ -2,7 +2,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { AccessDocument } from '@ringwatch/access';
 import type { BrokerQueriesOptions } from '@ringwatch/broker-client';
-import type { ClusterPlan } from '@ringwatch/cluster';
 import type { Cluster } from '@ringwatch/contracts';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { formatHostPort, isWildcard, parseHostPort } from '@ringwatch/kernel';
@@ -35,6 +34,9 @@ export type HostStorage = Pick<
 interface Readiness {
   readonly checks?: Readonly<Record<string, { readonly state: string; readonly detail?: string }>>;
 }
+
+/** The partition moves that a change of the members would cause. */
+export type MovePlan = BrokerResponses['planLeave'];
 
 export type Status = BrokerResponses['getStatus'];
 
@@ -206,13 +208,12 @@ export class BrokerApi {
     return view as Cluster;
   }
 
-  /** The clock of this very broker. Undefined up to release 0.3.0. */
-  async ownClock(): Promise<BrokerResponses['getClock'] | undefined> {
+  /** The clock of this very broker. */
+  async ownClock(): Promise<BrokerResponses['getClock']> {
     const url = new URL('/api/v1/cluster/clock', this.#addresses.current);
     const response = await send(url, { method: 'GET' }, VIEW_TIMEOUT_MS, this.#credentials);
-    if (response.status === 404) return undefined;
     this.#checkStatus(response);
-    return tryParseJson(response.text) as BrokerResponses['getClock'] | undefined;
+    return tryParseJson(response.text) as BrokerResponses['getClock'];
   }
 
   /** The members, for their names. Empty on a failure: a token that may operate need not be able to read. */
@@ -239,8 +240,8 @@ export class BrokerApi {
   }
 
   /** Returns the partition moves that a change would cause. */
-  async plan(id: string, change: string): Promise<ClusterPlan> {
-    return (await this.#request('GET', `cluster/members/${encodeURIComponent(id)}/${change}`)) as ClusterPlan;
+  async plan(id: string, change: string): Promise<MovePlan> {
+    return (await this.#request('GET', `cluster/members/${encodeURIComponent(id)}/${change}`)) as MovePlan;
   }
 
   /** Returns the storage state of a host. */
@@ -257,7 +258,7 @@ export class BrokerApi {
     return (await this.#request('GET', 'status', timeoutMs)) as Status;
   }
 
-  /** The broker's process name and build; undefined if it is unreachable or too old to report them. */
+  /** The broker's process name and build; undefined if it is unreachable. */
   async identity(): Promise<{ name: string | undefined; build: Status['build'] | undefined }> {
     const status = await this.#request('GET', 'status', PROBE_MS).catch(() => undefined);
     const { name, build } = (status ?? {}) as Partial<Status>;

@@ -2,7 +2,6 @@
 import { ALL_FAMILIES } from '@ringwatch/config-store';
 import type { MergeSources, RefillSources } from '@ringwatch/config-store/internal';
 import type { ConfigSyncResponses } from '@ringwatch/contracts/internal/http';
-import type { AddedLater } from './added-later.ts';
 import { Failure, type BrokerApi } from './broker-api.ts';
 import { EXIT } from './exit-codes.ts';
 import { CONFIG_SYNC_REMEDY, configSyncOf, type ConfigSyncFlags } from './find-config-sync.ts';
@@ -47,10 +46,7 @@ export type StoreStatus =
   | (SyncStatus['authority'] & { readonly orphans?: never })
   | NonNullable<SyncStatus['copy']>;
 
-export type SyncStatus = AddedLater<
-  ConfigSyncResponses['getStatus'],
-  'mode' | 'comparisons' | 'mismatches' | 'lagMs'
->;
+export type SyncStatus = ConfigSyncResponses['getStatus'];
 
 export type Consumer = ConfigSyncResponses['listConsumers']['consumers'][number];
 

@@ -17,8 +17,7 @@ export class DeliveriesApi {
     if (!scope.isAll) return { deliveries: [], warnings: ['only a token for all hosts can read deliveries'] };
     const warnings: string[] = [];
     const { messages } = await this.brokers.listDeliveries(signal).catch((error: unknown) => {
-      const fault = toFault(error);
-      const why = fault.code === 'unimplemented' ? 'upgrade the brokers' : brokerFault(fault).detail;
+      const why = brokerFault(toFault(error)).detail;
       warnings.push(`partial response: the brokers' deliveries are missing: ${why}`);
       return { messages: [] };
     });

@@ -88,8 +88,7 @@ export class RulesApi {
       const listing = parseListing(inflated?.toString() ?? data);
       return { ...own, ...listing, groups: [...listing.groups, ...own.groups], warnings };
     } catch (error) {
-      const fault = toFault(error);
-      const why = fault.code === 'unimplemented' ? 'upgrade the brokers' : brokerFault(fault).detail;
+      const why = brokerFault(toFault(error)).detail;
       return {
         ...own,
         warnings: [`partial response: the brokers' rules and alerts are missing: ${why}`],

@@ -4,7 +4,7 @@ import { HostScope } from '@ringwatch/access';
 import { authorOf, listTestWarnings } from '@ringwatch/alerting';
 import type { AlertClient } from '@ringwatch/broker-client/internal';
 import type { ChangeSilenceRequest, SilencesReply } from '@ringwatch/contracts';
-import { Fault, toFault, type Clock } from '@ringwatch/kernel';
+import { toFault, type Clock } from '@ringwatch/kernel';
 import { brokerFault } from '../broker-fault.ts';
 import type { SilenceBody, SilenceResponse, TestResponse } from './alert-schemas.ts';
 import type { Caller } from './rules-api.ts';
@@ -101,8 +101,5 @@ export class SilencesApi {
 }
 
 function throwForClient(error: unknown): never {
-  const fault = toFault(error);
-  if (fault.code !== 'unimplemented') throw brokerFault(fault);
-  const detail = 'the brokers support neither silences nor test messages; upgrade all brokers';
-  throw new Fault('failed_precondition', detail, { reason: 'old_release' });
+  throw brokerFault(toFault(error));
 }

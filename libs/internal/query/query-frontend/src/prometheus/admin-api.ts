@@ -119,9 +119,7 @@ function throwPublicFault(error: unknown): never {
   const fault = toFault(error);
   if (fault.code === 'invalid_argument' && fault.reason.startsWith('promql_'))
     throw invalidParameter('match[]', fault.detail);
-  if (fault.code !== 'unimplemented') throw brokerFault(fault);
-  const detail = 'the reachable brokers are too old to delete series; upgrade the brokers';
-  throw new Fault('unavailable', detail, { cause: fault, reason: 'broker_too_old' });
+  throw brokerFault(fault);
 }
 
 function stillCleaning({ partitions, blocks }: CleanTombstonesReply, deadlineMs: number): Fault {

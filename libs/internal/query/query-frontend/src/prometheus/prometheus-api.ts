@@ -90,10 +90,6 @@ export class PrometheusApi {
   #publicFault(fault: Fault, request: Partial<QueryRequest>, deadlineMs: number): Fault {
     if (fault.code === 'invalid_argument' && fault.reason.startsWith('promql_'))
       return invalidParameter(nameParsedParameter(request), fault.detail);
-    if (fault.code === 'unimplemented') {
-      const detail = 'the reachable brokers are too old for the Prometheus API; upgrade the brokers';
-      return new Fault('unavailable', detail, { cause: fault, reason: 'broker_too_old' });
-    }
     if (fault.code !== 'deadline_exceeded') return brokerFault(fault);
     const setting =
       deadlineMs < this.deadlineMs

@@ -1,6 +1,6 @@
 /** The endpoints of the Prometheus API that describe the system: targets, Alertmanagers and settings. */
 import type { AlertClient } from '@ringwatch/broker-client/internal';
-import { Fault, toFault } from '@ringwatch/kernel';
+import { toFault } from '@ringwatch/kernel';
 import { formatDuration } from '@ringwatch/promql/internal';
 import { TargetListing } from '@ringwatch/scrape';
 import type { RulesRequest } from '../alerts/rules-api.ts';
@@ -109,9 +109,5 @@ export class StatusApi {
 }
 
 function throwForClient(error: unknown): never {
-  const fault = toFault(error);
-  if (fault.code !== 'unimplemented') throw brokerFault(fault);
-  throw new Fault('unavailable', 'the brokers are too old for this listing; upgrade them', {
-    reason: 'broker_too_old',
-  });
+  throw brokerFault(toFault(error));
 }

@@ -71,10 +71,10 @@ test('reports that are valid only under raised limits are returned', async () =>
   expect(answer.reports).toEqual([{ timestamp: 10, metrics: { [key]: -0 } }]);
 });
 
-test('label filters accept name=value, and the name:value form of version 0.1.0', async () => {
+test('a label filter is split at its first equals sign', async () => {
   const { queries, asked } = brokersWith([]);
-  await queries.hosts({ after: '', limit: 10, label: ['rack=r7', 'zone:eu', 'url=http://a:1'] });
-  expect(asked[0]?.labels).toEqual({ rack: 'r7', zone: 'eu', url: 'http://a:1' });
+  await queries.hosts({ after: '', limit: 10, label: ['rack=r7', 'url=http://a:1?b=c'] });
+  expect(asked[0]?.labels).toEqual({ rack: 'r7', url: 'http://a:1?b=c' });
 });
 
 test("a broker's warnings are passed on, and are absent if there are none", async () => {
@@ -93,14 +93,6 @@ test("a broker's warnings are passed on, and are absent if there are none", asyn
   }
 });
 
-test('an aggregate of only reports fails on a broker that ignores the request', async () => {
-  const queries = queriesOf({ aggregateHosts: async () => ({ steps: [] }) } as unknown as QueryBrokers);
-  const query = { metric: 'a', start: 1, end: 2, step: 600, label: [] };
-  await expect(queries.aggregate({ ...query, together: 'avg', source: 'reports' })).rejects.toMatchObject({
-    reason: 'broker_too_old',
-  });
-});
-
 describe('the latest reports at a past time', () => {
   const query = { host: [], metrics: ['load1'], after: '', limit: 10, at: 10.5, count: 2 };
 
@@ -109,7 +101,7 @@ describe('the latest reports at a past time', () => {
     const getLatest = async (request: GetLatestRequest) => {
       asked.push(request);
       const reports = [report('a', 10, { load1: 2 }), report('a', 9, { load1: 1 })];
-      const missing = [{ what: 'history', to: 5, why: 'reports are kept for 1 day' }];
+      const missing = [{ what: 'history', to: 5, why: 'reports are kept for 1 day', cause: 'expired' }];
       const completeness = { partial: true, missing, stalenessMs: 0 };
       return { ...toWire(reports), nextAfter: '', completeness };
     };
@@ -120,14 +112,6 @@ describe('the latest reports at a past time', () => {
     expect(answer.reports.map(({ timestamp }) => timestamp)).toEqual([10, 9]);
     expect(answer.gaps).toEqual([{ cause: 'expired', to: 5 }]);
     expect(answer.missing).toEqual(['history to 1970-01-01T00:00:05.000Z: reports are kept for 1 day']);
-  });
-
-  test('are never replaced by the current reports that an older broker returns', async () => {
-    const reports = [report('a', 11, { load1: 2 })];
-    const getLatest = async () => ({ ...toWire(reports), nextAfter: '', completeness: undefined });
-    const brokers = { getLatest } as unknown as QueryBrokers;
-    const queries = queriesOf(brokers);
-    await expect(queries.latest(query)).rejects.toMatchObject({ reason: 'broker_too_old' });
   });
 
   test("are never served from the gateway's memory", async () => {
@@ -141,17 +125,14 @@ describe('the latest reports at a past time', () => {
 
 test('a scoped client gets only its hosts, or an error', async () => {
   const asked: ListHostsRequest[] = [];
-  const broker = { narrowed: false };
   const listHosts = async (request: ListHostsRequest) => {
     asked.push(request);
-    return { hosts: [hostOf('web-1')], nextAfter: '', total: 1, completeness: undefined, ...broker };
+    return { hosts: [hostOf('web-1')], nextAfter: '', total: 1, completeness: undefined };
   };
   const getHost = async ({ hostId }: GetHostRequest) => hostOf(hostId);
   const brokers = { listHosts, getHost } as unknown as QueryBrokers;
   const queries = queriesOf(brokers, new LatestTable(), new HostScope(['web-*']));
   const query = { after: '', limit: 10, label: [] };
-  await expect(queries.hosts(query)).rejects.toMatchObject({ reason: 'broker_too_old' });
-  broker.narrowed = true;
   expect(await queries.hosts(query)).toMatchObject({ total: 1 });
   expect(asked[0]?.onlyHosts).toEqual({ patterns: ['web-*'] });
   expect(await queries.host('web-1')).toMatchObject({ hostId: 'web-1' });
@@ -160,7 +141,7 @@ test('a scoped client gets only its hosts, or an error', async () => {
   await expect(queries.metrics(range)).rejects.toMatchObject({ reason: 'host_not_permitted' });
 });
 
-test("an aggregate with by has labelled groups, and is never an older broker's ungrouped reply", async () => {
+test('an aggregate with by has labelled groups', async () => {
   const steps = [{ timestamp: 0, value: 1, series: 1 }];
   const query = { metric: 'a', start: 0, end: 1, step: 0, together: 'avg', label: [], by: 'rack' };
   const responseTo = (reply: object) =>
@@ -170,16 +151,13 @@ test("an aggregate with by has labelled groups, and is never an older broker's u
     { labels: {}, steps },
     { labels: { rack: 'r1' }, steps },
   ]);
-  await expect(responseTo({ steps })).rejects.toMatchObject({ reason: 'broker_too_old' });
 });
 
-test('a Top-K query covers five minutes by default, and reports an older broker', async () => {
+test('a Top-K query covers five minutes by default', async () => {
   const query = { metric: 'a', k: 1, order: 'top' as const, label: [], end: 1_000 };
   const responseTo = (topHosts: () => Promise<object>) =>
     queriesOf({ topHosts } as unknown as QueryBrokers).top(query);
   expect(await responseTo(async () => ({ hosts: [] }))).toMatchObject({ start: 700, end: 1_000 });
-  const unknownMethod = () => Promise.reject(new Fault('unimplemented', 'unknown method'));
-  await expect(responseTo(unknownMethod)).rejects.toMatchObject({ reason: 'broker_too_old' });
 });
 
 describe('a ranking of changes', () => {
@@ -212,11 +190,5 @@ describe('a ranking of changes', () => {
       gaps: [{ cause: 'unreachable' }],
       warnings: [expect.stringContaining('the response is partial')],
     });
-  });
-
-  test('reports an older broker', async () => {
-    const brokers = { query: () => Promise.reject(new Fault('unimplemented', 'unknown kind')) };
-    const response = queriesOf(brokers as unknown as QueryBrokers).changes(query);
-    await expect(response).rejects.toMatchObject({ reason: 'broker_too_old' });
   });
 });

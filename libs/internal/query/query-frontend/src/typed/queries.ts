@@ -134,15 +134,8 @@ export class Queries {
       ...kind,
       ...this.#callerFields,
     };
-    const reply = this.#checkNarrowed(await withPublicFault(this.#brokers.listHosts(request, { signal })));
-    // An older broker ignores the filters, and has neither samples nor retired hosts.
-    const isIgnored =
-      (source !== undefined && reply.hosts.some((one) => one.source === undefined)) ||
-      (retired === true && reply.hosts.some((one) => one.retiredAtMs === undefined));
-    return hostsResponseOf(
-      isIgnored ? { ...reply, hosts: [], nextAfter: '', total: 0 } : reply,
-      this.#latest,
-    );
+    const reply = await withPublicFault(this.#brokers.listHosts(request, { signal }));
+    return hostsResponseOf(reply, this.#latest);
   }
 
   /** @throws {Fault} `host_not_found`, `host_not_permitted`. */
@@ -156,7 +149,7 @@ export class Queries {
     await withPublicFault(this.#brokers.deleteHost({ hostId, by }));
   }
 
-  /** @throws {Fault} `host_not_found`, `old_cluster_version`. */
+  /** @throws {Fault} `host_not_found`. */
   async retireHost(hostId: string, by: string): Promise<void> {
     await withPublicFault(this.#brokers.retireHost({ hostId, by }));
   }
@@ -214,10 +207,7 @@ export class Queries {
       ...this.#callerFields,
       ...explainOf(query),
     };
-    const reply = this.#checkNarrowed(
-      await withPublicFault(this.#brokers.aggregateHosts(request, { signal })),
-    );
-    if (onlyReports && !reply.onlyReports) throw tooOld('aggregates with source=reports');
+    const reply = await withPublicFault(this.#brokers.aggregateHosts(request, { signal }));
     return {
       steps: [...reply.steps],
       ...(by !== undefined && { groups: groupsOf(by, reply) }),
@@ -233,9 +223,7 @@ export class Queries {
     const request = { metric, expr, k, order, function: query.function ?? '', together, range, labels };
     const reply = await withPublicFault(
       this.#brokers.topHosts({ ...request, ...this.#callerFields, ...explainOf(query) }, { signal }),
-    ).catch((error: Fault) => {
-      throw error.code === 'unimplemented' ? tooOld('Top-K queries') : error;
-    });
+    );
     return {
       hosts: [...reply.hosts],
       total: reply.total,
@@ -267,11 +255,8 @@ export class Queries {
       ...this.#callerFields,
       ...explainOf(query),
     };
-    const result = await withPublicFault(this.#brokers.query(request, { signal })).catch((error: Fault) => {
-      throw error.code === 'unimplemented' ? tooOld('rankings of changes') : error;
-    });
+    const result = await withPublicFault(this.#brokers.query(request, { signal }));
     const ranked = result.json() as RankedChanges;
-    if (query.rank === 'targets' && ranked.targets === undefined) throw tooOld('rankings of targets');
     const completeness = completenessOf(result.completeness);
     const caveat = findCaveat(ranked, completeness.partial);
     const warnings = caveat === undefined ? undefined : { messages: [caveat] };
@@ -286,13 +271,11 @@ export class Queries {
     const newest = { hostIds, metrics, after, limit, ...this.#callerFields };
     if (at !== undefined) {
       const past = this.#brokers.getLatest({ ...newest, at, count }, { signal });
-      const reply = this.#checkNarrowed(await withPublicFault(past));
-      // An older broker ignores `at` and returns the current reports.
-      if (reply.reports.some(({ timestamp }) => timestamp > at)) throw tooOld('queries at a past time');
+      const reply = await withPublicFault(past);
       return latestResponseOf(reply, this.#latest);
     }
     try {
-      const reply = this.#checkNarrowed(await withPublicFault(this.#brokers.getLatest(newest, { signal })));
+      const reply = await withPublicFault(this.#brokers.getLatest(newest, { signal }));
       return latestResponseOf(reply, this.#latest);
     } catch (error) {
       const fault = toFault(error);
@@ -304,11 +287,6 @@ export class Queries {
   get #callerFields(): { readonly onlyHosts?: HostPatterns; readonly client: string | undefined } {
     const { isAll, patterns } = this.#scope;
     return { client: this.#client, ...(!isAll && { onlyHosts: { patterns } }) };
-  }
-
-  #checkNarrowed<T extends { readonly narrowed?: boolean | undefined }>(reply: T): T {
-    if (this.#scope.isAll || reply.narrowed === true) return reply;
-    throw tooOld('tokens that are limited to some hosts');
   }
 
   /** @throws `fault` if the gateway has no snapshot, or if the snapshot is too old. */
@@ -331,12 +309,6 @@ export class Queries {
       stalenessMs,
     };
   }
-}
-
-function tooOld(what: string): Fault {
-  return new Fault('unimplemented', `a broker is too old to support ${what}; upgrade the brokers`, {
-    reason: 'broker_too_old',
-  });
 }
 
 /** Rewrites the fault of a broker call for the client. */
@@ -409,8 +381,7 @@ function metricsResponseOf(
 }
 
 function groupsOf(by: string, { groups }: AggregateHostsReply): z.output<typeof aggregateResponse>['groups'] {
-  if (groups === undefined) throw tooOld('aggregates with by');
-  return groups.groups.map(({ labelValue, steps }) => ({
+  return groups?.groups.map(({ labelValue, steps }) => ({
     labels: labelValue === '' ? {} : { [by]: labelValue },
     steps: [...steps],
   }));
@@ -472,6 +443,6 @@ export function splitAggregate(text: string): Aggregation {
 }
 
 export function splitLabel(label: string): [name: string, value: string] {
-  const end = label.search(/[=:]/);
+  const end = label.indexOf('=');
   return [label.slice(0, end), label.slice(end + 1)];
 }

@@ -234,7 +234,6 @@ export const statusResponse = z
     brokers: z.object({
       state: z.enum(['connecting', 'live', 'stale', 'unavailable']),
       sinceMs: z.number().meta({ description: 'When the state began, Unix milliseconds' }),
-      since: z.number().meta({ description: 'Use sinceMs. The same time in Unix seconds', deprecated: true }),
       missing: z.array(z.string()),
       httpAddress: z.string().nullable().meta({
         description: "The address of the connected broker's HTTP ingest API; null until it is known",

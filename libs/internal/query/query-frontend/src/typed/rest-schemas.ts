@@ -27,8 +27,8 @@ const MATCHES_MAX = 100;
 export const TOP_RANGE_SECONDS_DEFAULT = 300;
 /** The maximum number of characters of an invalid parameter that an error quotes. */
 const GIVEN_SHOWN = 64;
-/** `name=value`. The form `name:value` of version 0.1.0 is also accepted. */
-const LABEL = /^[^=:]{1,128}[=:][\s\S]{0,256}$/;
+/** `name=value`. */
+const LABEL = /^[^=]{1,128}=[\s\S]{0,256}$/;
 /** Settings may raise the brokers' limits, up to these. */
 const { hostIdBytesMax: ID_LENGTH_MAX, seriesKeyBytesMax: KEY_LENGTH_MAX } = LIMITS_CEILING;
 

@@ -23,7 +23,7 @@ export function cachedLabelsOf(host: HostRecord): HostLabels {
   return labels;
 }
 
-/** A key that an earlier release stored may not be valid today; it then counts as a plain metric name. */
+/** A stored key may not be valid today; it then counts as a plain metric name. */
 export function parseStoredKey(key: string): SeriesKey {
   try {
     return parseSeriesKey(key);

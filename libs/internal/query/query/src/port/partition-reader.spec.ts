@@ -77,7 +77,7 @@ async function compareWithReports(bench: QueryBench, reader: PartitionReader, se
 
 const STORES: StoreKind[] = ['raw', 'shared', 'local'];
 
-describe.each(['local', 'remote', 'routed'] as const)('the %s reader', (name) => {
+describe.each(['local', 'routed'] as const)('the %s reader', (name) => {
   async function fleet(kind?: StoreKind) {
     const bench = new QueryBench(kind);
     for (const load of [1, 2]) {

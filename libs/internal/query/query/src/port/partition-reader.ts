@@ -1,7 +1,7 @@
 /**
  * The read port. Every query reads partitions through it, and never touches a replica directly.
  *
- * 1. Partitions are addressed by number. The local, remote and routed readers pass one contract suite.
+ * 1. Partitions are addressed by number. The local and routed readers pass one contract suite.
  * 2. Requests and batches consist of JSON values, `Uint8Array` and `Float64Array`, so that they can cross a
  *    thread or the network.
  * 3. A read reflects every report that was acknowledged before it began, or its batches report gaps.

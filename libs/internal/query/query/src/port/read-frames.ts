@@ -17,10 +17,7 @@ export type ReadCall = (request: ReadRequest, signal: AbortSignal) => AsyncItera
 export function checkedRead({ kind, partitions, request }: ReadRequest, partitionCount: number): Read {
   if (kind === '') throw new Fault('invalid_argument', 'the read has no kind; set `kind`');
   if (!isReadKind(kind))
-    throw new Fault(
-      'unimplemented',
-      `this broker has no read of the kind ${JSON.stringify(kind)}; upgrade it`,
-    );
+    throw new Fault('unimplemented', `this broker has no read of the kind ${JSON.stringify(kind)}`);
   const invalid = partitions.find((partition) => partition >= partitionCount);
   if (invalid !== undefined)
     throw new Fault(

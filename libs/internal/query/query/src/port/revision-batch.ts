@@ -27,9 +27,8 @@ export interface RevisionsBatch extends BatchCompleteness {
   readonly expiredUntil: number;
   /**
    * The times at which samples and rollups are expiring now, in Unix seconds. They advance with the clock.
-   * Absent in a batch of release 0.2.0, which vouches for nothing before `expiredUntil`.
    */
-  readonly expiryEdges?: readonly number[] | undefined;
+  readonly expiryEdges: readonly number[];
 }
 
 /** 416 days. */

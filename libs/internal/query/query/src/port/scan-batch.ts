@@ -17,7 +17,7 @@ export interface ScanRequest {
   readonly scope?: readonly string[] | undefined;
   /** Undefined: all hosts in the scope. The hosts of a partition are returned in this order. */
   readonly hostIds?: readonly string[] | undefined;
-  /** Returns the hosts of a partition by id instead. Brokers up to release 0eb16cb ignore it. */
+  /** Returns the hosts of a partition by id instead. */
   readonly sortsHosts?: boolean;
   /** The hosts that another replica has delivered before a failover. */
   readonly exceptHostIds?: readonly string[] | undefined;
@@ -40,7 +40,7 @@ export interface ScanRequest {
   readonly ignoresExpiry?: boolean;
   /** True if the caller has all imported samples of the hosts' log entries, so the scan may omit them. */
   readonly skipsLog?: boolean;
-  /** Adds hourly rollups. Brokers up to release 0eb16cb ignore it, and report expired ranges as gaps. */
+  /** Adds hourly rollups. */
   readonly rollups?: RollupRequest | undefined;
   /** The raw history blocks that the caller reads itself. Another broker reads all of its blocks. */
   readonly skipsBlocks?: BlockMark | undefined;
@@ -99,10 +99,7 @@ export interface ScannedHost {
   readonly intervalMs: number;
   /** The timestamp of the host's newest report, in Unix seconds. */
   readonly newest: number;
-  /**
-   * For the content `reports`: the value of `up` in the latest report, or NaN if it has none. Brokers up to
-   * release 0eb16cb omit it.
-   */
+  /** For the content `reports`: the value of `up` in the latest report, or NaN if it has none. */
   readonly latestUp?: number;
   /** The arrival of the host's latest report, in Unix milliseconds. Set if that report is from the future. */
   readonly arrivedMs?: number;

@@ -27,7 +27,7 @@ export interface WindowPiece extends TimeRange {
 /** The rollups of consecutive hours of one host. `stats` has the statistics of each key in turn. */
 export interface HoursPiece extends TimeRange {
   readonly kind: 'hours';
-  /** Confirms `onlyRestored`, which brokers up to release 0eb16cb ignore. */
+  /** Set in a response to `onlyRestored`. */
   readonly isRestored?: true;
   readonly hostId: string;
   readonly hours: readonly {

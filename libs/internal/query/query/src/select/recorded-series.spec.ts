@@ -49,7 +49,7 @@ test.each([
   expect(await resultIn(other)).toEqual([]);
 });
 
-test('a series that an earlier release stored under another host stays one series', async () => {
+test('a series that was first stored under another host stays one series', async () => {
   const bench = new QueryBench();
   await record(bench, 'db', COPY, 2);
   await record(bench, 'db:5432', COPY, 3);

@@ -1,5 +1,4 @@
 /** The entry points through which every consumer reads series. */
-import { Fault } from '@ringwatch/kernel';
 import type { Labels, Matcher } from '@ringwatch/promql';
 import type { RevisionsBatch, RevisionsRequest } from '../port/revision-batch.ts';
 import { ALIAS_SOURCE } from '../sources/aliases/alias-source.ts';
@@ -90,16 +89,11 @@ export async function readRevisions(
   request: RevisionsRequest,
 ): Promise<RevisionsBatch | undefined> {
   const batches: RevisionsBatch[] = [];
-  try {
-    for (const source of context.sources.stored) {
-      for await (const batch of source.revisions?.(context, request) ?? []) {
-        if (batch.gaps.length > 0) return undefined;
-        batches.push(batch);
-      }
+  for (const source of context.sources.stored) {
+    for await (const batch of source.revisions?.(context, request) ?? []) {
+      if (batch.gaps.length > 0) return undefined;
+      batches.push(batch);
     }
-  } catch (error) {
-    if (error instanceof Fault && error.code === 'unimplemented') return undefined; // An older broker.
-    throw error;
   }
   const [first] = batches;
   if (first === undefined) return undefined;
@@ -110,9 +104,7 @@ export async function readRevisions(
     ...first,
     base: bases.join(),
     expiredUntil: Math.max(...batches.map((batch) => batch.expiredUntil)),
-    expiryEdges: batches.every(({ expiryEdges }) => expiryEdges !== undefined)
-      ? batches.flatMap(({ expiryEdges = [] }) => expiryEdges)
-      : undefined,
+    expiryEdges: batches.flatMap(({ expiryEdges }) => expiryEdges),
     revisions: first.revisions.map((_, i) =>
       batches.reduce((sum, { revisions }) => sum + (revisions[i] ?? 0), 0),
     ),

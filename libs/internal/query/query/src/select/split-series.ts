@@ -1,7 +1,7 @@
 /**
  * Joins a series that is stored under two hosts. A reported series belongs to its `instance`, while an
  * imported series with the same labels belongs to its `host_name`, or to its `instance` without the port.
- * Release 0eb16cb also stored the results of rules over reports under that second host.
+ * Stored results of rules over reports may also be under that second host.
  */
 import { formatLabels, type Labels } from '@ringwatch/promql';
 import { bytesOfSeries, joinSeries, type KeyedSeries } from '../model/rolled-series.ts';

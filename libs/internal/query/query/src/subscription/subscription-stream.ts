@@ -128,7 +128,7 @@ export async function serveSubscription(
     }
   };
   if (samples !== undefined) await write([STREAMS_SAMPLES].values());
-  // Clients of release 529322a send this request, and expect every reset to cover all hosts.
+  // The default request gets one merged stream, in which every reset covers all hosts.
   const served =
     cursors.length === 0 && !blocks
       ? [serveMerged()]

@@ -122,7 +122,7 @@ test('sealing changes no result, with late data, a deletion and expiry', { timeo
   };
   const { runSealed } = sealing;
   sealing.runSealed = (query, signal) => runSealed({ ...query, pageBytes: 2_000 }, signal);
-  // `npm test` omits the scans, which only the peers of release 0.3.0 need.
+  // `npm test` omits the scans, which only follow a peer's failure.
   const compared = Object.entries(threads).filter(([name]) => IS_FULL || !name.includes('scans'));
   let stages = 0;
   const compare = async (stage: string, ranges = RANGES) => {

@@ -8,7 +8,6 @@ export interface Missing {
   readonly to?: number;
   /** A description for people. Programs read `cause`. */
   readonly why: string;
-  /** Absent in a gap from a broker up to release 0eb16cb. */
   readonly cause?: GapCause;
 }
 

@@ -25,12 +25,12 @@ export class SourceHealth {
     const outage = this.#outage;
     if (outage !== undefined && monotonicMs - outage.sinceMs >= UNAVAILABLE_AFTER_MS) return [outage.cause];
     return unreachableTexts(this.#unreachable).map(
-      (text) => `${text} that streams samples; start or upgrade the brokers`,
+      (text) => `${text} that streams samples; start the brokers`,
     );
   }
 
   #recordFailure(broker: string, fault: Fault, monotonicMs: number): void {
-    if (fault.code === 'unimplemented' || fault.code === 'invalid_argument') {
+    if (fault.code === 'invalid_argument') {
       if (this.#refusing.has(broker)) throw fault;
       this.#refusing.add(broker);
     }

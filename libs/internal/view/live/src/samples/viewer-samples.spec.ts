@@ -25,7 +25,7 @@ function applied(index: number, key = 'm'): FeedEvent {
   return { kind: 'applied', partition: 0, index, reports: [], series };
 }
 
-function failure(broker: string, code: 'unimplemented' | 'unavailable'): FeedEvent {
+function failure(broker: string, code: 'invalid_argument' | 'unavailable'): FeedEvent {
   return { kind: 'disconnected', broker, fault: new Fault(code, 'the cause') };
 }
 
@@ -109,11 +109,15 @@ test.for<[string, FeedEvent[], object]>([
     [failure('a', 'unavailable')],
     { missing: ['broker a sends no samples: the cause'] },
   ],
-  ['an older broker is skipped', [failure('a', 'unimplemented'), RESET], { position: { indexes: [6] } }],
   [
-    'older brokers alone cause an error',
-    ['a', 'b', 'a'].map((broker) => failure(broker, 'unimplemented')),
-    { type: 'error', id: 's', code: 'unimplemented' },
+    'a broker that refuses the filter is skipped',
+    [failure('a', 'invalid_argument'), RESET],
+    { position: { indexes: [6] } },
+  ],
+  [
+    'a filter that all brokers refuse causes an error',
+    ['a', 'b', 'a'].map((broker) => failure(broker, 'invalid_argument')),
+    { type: 'error', id: 's', code: 'invalid_argument' },
   ],
   [
     'a deletion drops the pending samples of its host',

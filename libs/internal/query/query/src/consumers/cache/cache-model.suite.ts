@@ -3,8 +3,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { QueryRequest } from '@ringwatch/contracts';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { Report } from '@ringwatch/metrics';
-import { RemoteReader } from '../../port/legacy/remote-reader.suite.ts';
-import { serveRead } from '../../port/legacy/unrouted-read.ts';
 import { ChunkCache } from '../../port/local/chunk-cache.ts';
 import type { PartitionReader } from '../../port/partition-reader.ts';
 import { PARTITIONS, QueryBench, reportOf, type StoreKind } from '../../query-bench.suite.ts';
@@ -57,8 +55,7 @@ export class CacheModel {
     const bytes = seed % 4 === 3 ? 40_000 : 10_000_000;
     [this.results, this.chunks] = [new ResultCache(bytes, clock), new ChunkCache(bytes * 4, clock)];
     const local = this.bench.readerWith(this.chunks);
-    const remote = new RemoteReader((request, signal) => serveRead(local, PARTITIONS, request, signal));
-    this.reader = seed % 2 === 0 ? local : remote;
+    this.reader = seed % 2 === 0 ? local : this.bench.routedOver(local);
     this.#queries = [0, 1, 2].map((i) => ({
       expression: EXPRESSIONS[(3 * seed + i) % EXPRESSIONS.length] as string,
       stepMs: this.#pick([60_000, 60_000, 45_000, 420_000]),

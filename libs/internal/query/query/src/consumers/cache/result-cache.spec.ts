@@ -1,5 +1,4 @@
 import { QueryRequest } from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import type { PartitionReader } from '../../port/partition-reader.ts';
 import { QueryBench, reportOf } from '../../query-bench.suite.ts';
@@ -78,17 +77,6 @@ test.each([
   const { explain, resultCache } = await setUp();
   expect((await explain(changes)).resultCache.reason).toContain(reason);
   expect(resultCache.takeUsage()).toEqual({ hits: 0, misses: 0, bytes: 0 });
-});
-
-test('a broker that has no revisions is read without the cache', async () => {
-  const { bench, explain } = await setUp();
-  const older: PartitionReader = {
-    read: (read, context) => {
-      if (read.kind === 'revisions') throw new Fault('unimplemented', 'no such read');
-      return bench.local.read(read, context);
-    },
-  };
-  expect((await explain({}, older)).resultCache.outcome).toBe('bypass');
 });
 
 test('a partial result is not cached', async () => {

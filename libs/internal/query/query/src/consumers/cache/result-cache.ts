@@ -181,11 +181,9 @@ function isCacheable({ value, warnings, infos }: QueryResult): boolean {
 }
 
 /** The times whose data may have expired since any entry was evaluated. Rollups replace whole hours. */
-function expiringRanges({ expiredUntil, expiryEdges }: RevisionsBatch): TimeRange[] {
+function expiringRanges({ expiryEdges }: RevisionsBatch): TimeRange[] {
   const marginSeconds = HOUR_SECONDS + ENTRY_AGE_MS_MAX / 1_000;
-  return (
-    expiryEdges?.map((end) => ({ start: end - marginSeconds, end })) ?? [{ start: 0, end: expiredUntil }]
-  );
+  return expiryEdges.map((end) => ({ start: end - marginSeconds, end }));
 }
 
 function reusesNotice({ plan, current, isCached, segments }: Lookup): boolean {

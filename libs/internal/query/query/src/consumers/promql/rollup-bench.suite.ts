@@ -31,7 +31,7 @@ export function listStores(): { name: string; url: string | undefined }[] {
 }
 
 export class RollupBench extends TypedBench {
-  /** Reads as release 0eb16cb does, which ignores the request for rollups. */
+  /** Drops the request for rollups, so that a result comes from samples alone. */
   readonly withoutRollups: PartitionReader = {
     read: (read, context) =>
       this.local.read({ ...read, request: { ...read.request, rollups: undefined } }, context),

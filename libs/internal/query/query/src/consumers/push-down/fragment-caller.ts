@@ -2,7 +2,6 @@
  * The coordinator's side of push-down. It uses the results of a fragment only once all brokers have
  * responded, so a fragment that any broker declines leaves no trace, and scans take its place.
  */
-import { Fault } from '@ringwatch/kernel';
 import { causeOfGap } from '@ringwatch/metrics';
 import { OrderDependent, type FragmentResults, type RunFragment } from '@ringwatch/promql/internal';
 import type { Missing } from '@ringwatch/replica';
@@ -74,20 +73,15 @@ export class FragmentCaller {
     const results: FragmentResult[] = [];
     const gaps: Missing[] = [];
     let bytes = 0;
-    try {
-      for await (const { result, declined, ...batch } of context.probe('fragment', request, hostIds)) {
-        if (declined !== undefined) return declined;
-        gaps.push(...batch.gaps);
-        if (result === undefined) continue;
-        if (result.gaps.some(mayDependOnBroker)) return 'replica_degraded';
-        for (const piece of result.pieces) bytes += piece.length;
-        if (bytes > context.limits.memoryBytesMax * FRAGMENT_MEMORY_PART) return TOO_LARGE;
-        gaps.push(...result.gaps);
-        results.push(result);
-      }
-    } catch (error) {
-      if (error instanceof Fault && error.code === 'unimplemented') return 'unimplemented';
-      throw error;
+    for await (const { result, declined, ...batch } of context.probe('fragment', request, hostIds)) {
+      if (declined !== undefined) return declined;
+      gaps.push(...batch.gaps);
+      if (result === undefined) continue;
+      if (result.gaps.some(mayDependOnBroker)) return 'replica_degraded';
+      for (const piece of result.pieces) bytes += piece.length;
+      if (bytes > context.limits.memoryBytesMax * FRAGMENT_MEMORY_PART) return TOO_LARGE;
+      gaps.push(...result.gaps);
+      results.push(result);
     }
     const targets = results.map((result) => decodeTargets(result.targets));
     return shareSeries(targets) ? 'split_series' : { results, targets, gaps };
@@ -102,7 +96,7 @@ export class FragmentCaller {
       context.stalenessMs = Math.max(context.stalenessMs, stalenessMs);
       if (explanation !== undefined) context.profile?.addFragment(explanation);
     }
-    for (const { owners, truncatedHosts = [] } of targets) {
+    for (const { owners, truncatedHosts } of targets) {
       for (const { hostId, imported } of owners) this.owners?.record(hostId, imported);
       for (const hostId of truncatedHosts) this.owners?.truncatedHosts.add(hostId);
     }

@@ -215,7 +215,6 @@ test('the result cache keeps the steps of a pushed query', async () => {
 });
 
 test.each<[string, Partial<QueryRequest>, ClusterOptions]>([
-  ['unimplemented', { expression: FLEET_SUM }, { old: ['b', 'd'] }],
   ['split_series', { expression: 'count(split)' }, {}],
   ['order_dependent', { expression: 'sum(wild)', stepMs: 10_000 }, { limits: { seriesMax: HOSTS } }],
   ['fragment_too_large', LARGE, { limits: { memoryBytesMax: 24 * 2 ** 20 } }],

@@ -19,8 +19,6 @@ const HOLDERS = [
 
 export interface ClusterOptions {
   readonly limits?: Partial<QueryLimits>;
-  /** The brokers of a release without push-down. */
-  readonly old?: readonly string[];
   /** These change each fragment and its result. */
   readonly query?: (query: FragmentQuery) => Partial<FragmentQuery>;
   readonly result?: (result: FragmentResult) => Partial<FragmentResult>;
@@ -46,7 +44,6 @@ export class PushingCluster {
 
   #start(self: string, own: number): void {
     const { bench, options } = this;
-    const isOld = options.old?.includes(self) === true;
     const clock = { ...systemClock, nowMs: () => bench.now * 1_000 };
     const partitions = {
       ...bench.hosted,
@@ -60,14 +57,7 @@ export class PushingCluster {
       );
       return { ...result, ...options.result?.(result) };
     };
-    const local = new LocalReader(
-      partitions,
-      clock,
-      setImmediate,
-      bench.retention,
-      undefined,
-      isOld ? undefined : run,
-    );
+    const local = new LocalReader(partitions, clock, setImmediate, bench.retention, undefined, run);
     const reader = new RoutedReader({
       partitionCount: PARTITIONS,
       local,
@@ -83,7 +73,7 @@ export class PushingCluster {
       resultCacheBytes: 2 ** 20,
       // Only the coordinator's setting counts.
       hasAliases: () => self === 'a',
-      remotePartitions: () => (isOld ? [] : [1 - own]),
+      remotePartitions: () => [1 - own],
     });
     thread.prepare();
     this.#brokers.set(self, { local, thread });

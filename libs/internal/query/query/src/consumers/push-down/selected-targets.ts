@@ -14,8 +14,8 @@ export interface Targets {
   readonly owners: readonly Owner[];
   /** One key for each target with a series that may also be stored under another host. */
   readonly splittable: readonly string[];
-  /** As in `SeriesOwners`. Older brokers omit the field. */
-  readonly truncatedHosts?: readonly string[];
+  /** As in `SeriesOwners`. */
+  readonly truncatedHosts: readonly string[];
 }
 
 /** The query's limit of series bounds both lists. */
@@ -45,7 +45,9 @@ export class SelectedTargets {
 }
 
 export function decodeTargets(bytes: Uint8Array): Targets {
-  return bytes.length === 0 ? { owners: [], splittable: [] } : (inflateWire(bytes) as Targets);
+  return bytes.length === 0
+    ? { owners: [], splittable: [], truncatedHosts: [] }
+    : (inflateWire(bytes) as Targets);
 }
 
 /** True if two brokers may each have a part of one series, which must be joined before any function. */

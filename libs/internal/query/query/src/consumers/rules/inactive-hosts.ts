@@ -15,8 +15,7 @@ export async function omitInactiveHosts<Sample extends { readonly hostId: string
     const hostIds = candidates.slice(from, from + HOSTS_MAX);
     const request = { hostIds, retired: true, needsNeverOnline: true, after: '', limit: HOSTS_MAX };
     for await (const { hosts, neverOnline = [] } of context.probe('hosts', request, hostIds)) {
-      // An older broker ignores the filter.
-      for (const { hostId, retiredAtMs } of hosts) if (retiredAtMs !== undefined) inactive.add(hostId);
+      for (const { hostId } of hosts) inactive.add(hostId);
       for (const hostId of neverOnline) inactive.add(hostId);
     }
   }

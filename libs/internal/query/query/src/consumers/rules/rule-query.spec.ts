@@ -12,7 +12,10 @@ function runWithGaps(expression: string, gaps: readonly object[], changes: Parti
 }
 
 test('a scalar is one sample, and expired reports do not make a result partial', async () => {
-  const missing = ['reports are kept for 15 days', 'Redis is down'].map((why) => ({ what: 'history', why }));
+  const missing = [
+    { what: 'history', cause: 'expired', why: 'reports are kept for 15 days' },
+    { what: 'history', cause: 'unavailable', why: 'Redis is down' },
+  ];
   expect(await runWithGaps('-Inf', missing)).toMatchObject({
     samples: [{ labels: {}, value: -Infinity }],
     gaps: ['Redis is down'],
@@ -21,7 +24,6 @@ test('a scalar is one sample, and expired reports do not make a result partial',
 
 test.each([
   [{ what: 'dropped', cause: 'evicted', why: 'any text' }, []],
-  [{ what: 'dropped', why: 'an old broker states no cause' }, []],
   [{ what: 'history', cause: 'expired', why: 'any text' }, []],
   [{ what: 'history', cause: 'lost', why: 'reports are kept for' }, ['reports are kept for']],
 ])('retention by age or size holds no alert: %j leaves the gaps %j', async (gap, gaps) => {

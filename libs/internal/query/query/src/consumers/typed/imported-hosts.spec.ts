@@ -60,6 +60,13 @@ test('a query of reports names the host whose imported series it omits', async (
     expect(warnings?.messages).toEqual([expect.stringMatching(/imported series of host "scraped".*PromQL/)]);
 });
 
+test('an aggregate of only reports omits imported series', async () => {
+  const { monitor, range } = await start({ __name__: 'queued', instance: 'scraped:9100' });
+  const request = { metric: 'queued', range, stepSeconds: 60, function: '', together: 'sum', labels: {} };
+  expect((await monitor.aggregateHosts(request)).steps).toMatchObject([{ value: 1 }]);
+  expect((await monitor.aggregateHosts({ ...request, onlyReports: true })).steps).toEqual([]);
+});
+
 test('Top-K attributes a sum over several hosts to their shared instance', async () => {
   const { top } = await start(
     ...['m1', 'm2', 'm3'].map((name) => ({ __name__: 'x', instance: 'localhost:9100', host_name: name })),

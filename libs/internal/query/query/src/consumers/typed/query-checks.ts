@@ -16,7 +16,7 @@ export function invalid(reason: string, detail: string): Fault {
   return new Fault('invalid_argument', detail, { reason });
 }
 
-/** A known host passes even if ingest refuses its id: it may come from higher limits or release 529322a. */
+/** A known host passes even if ingest refuses its id: it may have been stored under other limits. */
 export async function checkQueriedHost(hostId: string, context: QueryContext): Promise<void> {
   const fault = checkHostId(hostId, LIMITS_CEILING);
   if (fault === undefined) return;

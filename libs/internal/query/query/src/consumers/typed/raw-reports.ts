@@ -55,7 +55,7 @@ function rangeOf({ when }: GetMetricsRequest): TimeRange {
 
 /**
  * True if the caller requests whatever is still stored, so that expired reports are not a gap. Backups,
- * exports and the history copy between brokers of every release fail on a gap, and they request chunks.
+ * exports and the history copy between brokers fail on a gap, and they request chunks.
  */
 function isExport({ packed }: GetMetricsRequest, { start }: TimeRange): boolean {
   return packed === true || start === 0;

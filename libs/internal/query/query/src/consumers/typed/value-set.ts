@@ -1,5 +1,5 @@
 /** Combines the values of several series into one value, which does not depend on their order. */
-import { combineSeries, Sum, type Combiner } from '@ringwatch/metrics';
+import { Sum, type Combiner } from '@ringwatch/metrics';
 import { ExactSum } from './exact-sum.ts';
 
 /** Larger values are summed apart and scaled down, so that neither sum can overflow. */
@@ -30,8 +30,7 @@ export class ValueSet {
     for (const term of this.#huge?.terms() ?? []) all.add(term, HUGE_SCALE);
     for (const term of this.#sum.terms()) all.add(term);
     if (this.#nonFinite !== 0) all.add(this.#nonFinite);
-    const { value: sum, parts: sumParts } = all;
-    const total = { series: this.count, sum, sumParts, least: this.#least, greatest: this.#greatest };
-    return combineSeries(total, combiner);
+    if (combiner === 'avg') return all.mean(this.count);
+    return { sum: all.value, min: this.#least, max: this.#greatest }[combiner];
   }
 }

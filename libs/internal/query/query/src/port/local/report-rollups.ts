@@ -158,7 +158,7 @@ export class ReportRollups implements RollupSource {
 }
 
 /**
- * Whether the series may be joined with a series of another host, an alias or a key of an earlier release.
+ * Whether the series may be joined with a series of another host, an alias or a key that is not canonical.
  */
 function mayBeJoined(key: string): boolean {
   return (

@@ -10,7 +10,7 @@ import type { ReadKind, Reads } from '../partition-reader.ts';
 /** Two hosts in each partition. */
 const HOSTS = ['db-1', 'db-4', 'web-1', 'web-4'];
 
-describe.each(['local', 'remote', 'routed'] as const)('the %s reader', (name) => {
+describe.each(['local', 'routed'] as const)('the %s reader', (name) => {
   /** Two hours of stored reports, and one report of each host in the log. */
   async function fleet() {
     const bench = new TypedBench();

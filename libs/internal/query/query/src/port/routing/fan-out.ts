@@ -197,7 +197,6 @@ export class FanOut<K extends ReadKind> {
 
   *#failOver(call: Call<K>, error: unknown): Generator<Reads[K]['batch']> {
     if (!(error instanceof Fault) || REQUEST_FAULTS.has(error.code)) throw error;
-    if (error.code === 'unimplemented' && this.#kind.isOptional === true) throw error;
     this.#calls.delete(call);
     const wasDelivering = this.#head !== undefined && call.partitions[0] === this.#head;
     // The broker still serves its other partitions, and will refuse the partition that it has dropped.

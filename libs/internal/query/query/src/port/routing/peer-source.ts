@@ -2,8 +2,7 @@
 import type { ReadFrame, ReadRequest } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { withHeartbeats } from '../../runtime/heartbeats.ts';
-import { serveRead } from '../legacy/unrouted-read.ts';
-import type { PartitionReader, ReadContext, ReadKind } from '../partition-reader.ts';
+import type { ReadContext, ReadKind } from '../partition-reader.ts';
 import { checkedRead, framesOf, messagesOf, type ReadCall } from '../read-frames.ts';
 import type { ReplicaSource, RoutedRead, SourceMessage } from '../replica-source.ts';
 import { decodeWire, encodeWire } from '../wire-format.ts';
@@ -36,20 +35,16 @@ export class PeerSource implements ReplicaSource {
   }
 }
 
-/** Serves `PeerService.Read` for a routed or a remote reader. @throws {Fault} as {@link serveRead}. */
+/** Serves `PeerService.Read`. @throws {Fault} as {@link checkedRead}. */
 export function servePeerRead(
-  {
-    local,
-    partitionCount,
-    clock,
-  }: { local: PartitionReader & ReplicaSource; partitionCount: number; clock: Clock },
+  { local, partitionCount, clock }: { local: ReplicaSource; partitionCount: number; clock: Clock },
   wire: ReadRequest,
   signal: AbortSignal,
 ): AsyncGenerator<ReadFrame> {
-  const { routing } = wire;
-  if (routing === undefined) return serveRead(local, partitionCount, wire, signal);
   const frames = framesOf(async function* (work) {
-    const { lastResortGaps } = decodeWire(routing) as Partial<RoutedRead>;
+    const { lastResortGaps } = (
+      wire.routing === undefined ? {} : decodeWire(wire.routing)
+    ) as Partial<RoutedRead>;
     yield* local.serve({ ...checkedRead(wire, partitionCount), lastResortGaps }, { signal, work });
     yield END;
   });

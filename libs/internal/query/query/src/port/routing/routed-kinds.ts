@@ -14,8 +14,6 @@ import {
 export interface RoutedKind<K extends ReadKind> {
   /** The oldest time that the request needs from the history, in Unix seconds; Infinity if it needs none. */
   historyStart(request: Reads[K]['request']): number;
-  /** True if the caller can do without this kind, so that a broker that lacks it ends the read. */
-  readonly isOptional?: boolean;
   /** True if the size of a response hardly depends on its partitions, so that fewer calls cost less. */
   readonly reusesBrokers?: boolean;
   /** The content of a batch without data. */
@@ -56,7 +54,6 @@ export const ROUTED_KINDS: { readonly [K in ReadKind]: RoutedKind<K> } = {
     progress: () => SINGLE_BATCH,
   },
   sealed: {
-    isOptional: true,
     historyStart: ({ startMs }) => startMs / 1_000,
     empty: () => ({}),
     progress: () => SINGLE_BATCH,
@@ -65,7 +62,6 @@ export const ROUTED_KINDS: { readonly [K in ReadKind]: RoutedKind<K> } = {
   rollups: SUMMARIES,
   // The evaluation routes its own reads around a history gap.
   fragment: {
-    isOptional: true,
     reusesBrokers: true,
     historyStart: () => Infinity,
     empty: () => ({}),

@@ -139,26 +139,18 @@ test.each([
   expect(await simulate(await open(), planted.PeerBlockSource)).toMatch(violation);
 });
 
-test('a peer sends batches, and is scanned if it is older or keeps failing between two pages', async () => {
+test('a peer sends batches, and is scanned if it keeps failing between two pages', async () => {
   const { bench, query, runSealed } = await open();
   const { data } = await query(bench.local);
   expect(await query(bench.routed)).toMatchObject({ data, explanation: ONLY_BLOCKS });
 
-  const older: PartitionReader = {
-    read(read, context) {
-      if (read.kind !== 'sealed') return bench.routed.read(read, context);
-      return bench.remote.read({ ...read, kind: 'unknown' as typeof read.kind }, context);
-    },
-  };
   bench.runSealed = async (request, signal) => {
     if (request.after !== undefined) throw new Fault('unavailable', 'the broker is stopping');
     return runSealed({ ...request, pageBytes: 1 }, signal);
   };
-  for (const reader of [older, bench.routed]) {
-    const scanned = await query(reader);
-    expect(scanned).toMatchObject({ data, warnings: [] });
-    expect(scanned.explanation.tiers.chunks).toBeGreaterThan(0);
-  }
+  const scanned = await query(bench.routed);
+  expect(scanned).toMatchObject({ data, warnings: [] });
+  expect(scanned.explanation.tiers.chunks).toBeGreaterThan(0);
 });
 
 test('a query that loses one page starts again with batches', async () => {

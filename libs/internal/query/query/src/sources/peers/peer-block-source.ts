@@ -6,7 +6,6 @@
  * 2. A later page must cover all that the first page has claimed. Otherwise the query restarts.
  */
 import { settledUntilMs } from '@ringwatch/history-blocks';
-import { Fault } from '@ringwatch/kernel';
 import type { SealedPage, SealedRequest } from '../../port/sealed-batch.ts';
 import { decodeBatches } from '../batch-codec.ts';
 import type { Batch } from '../batch.ts';
@@ -33,8 +32,6 @@ const SERIES_WORK = 100;
 type PageClaim = Pick<SealedPage, 'covered' | 'unsealed'>;
 
 export class PeerBlockSource implements Source {
-  #hasOlderPeer = false;
-
   constructor(private readonly pageBytes = PAGE_BYTES) {}
 
   async select(read: SourceRead<SeriesRequest>): Promise<Claim> {
@@ -85,15 +82,8 @@ export class PeerBlockSource implements Source {
     partitions: readonly number[],
   ): Promise<SealedPage[]> {
     const pages: SealedPage[] = [];
-    if (this.#hasOlderPeer) return pages;
-    try {
-      for await (const { page } of context.probe('sealed', request, request.hostIds, partitions))
-        if (page !== undefined) pages.push(page);
-    } catch (error) {
-      if (!(error instanceof Fault) || error.code !== 'unimplemented') throw error;
-      this.#hasOlderPeer = true;
-      return [];
-    }
+    for await (const { page } of context.probe('sealed', request, request.hostIds, partitions))
+      if (page !== undefined) pages.push(page);
     return pages;
   }
 

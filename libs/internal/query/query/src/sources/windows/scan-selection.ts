@@ -54,7 +54,7 @@ export class ScanSelection {
     const positions = new Map<string, number>();
     schema.keys.forEach((key, position) => {
       const isKept = narrowed?.has(key) ?? true;
-      // Two keys of release 529322a may have become one key.
+      // Two stored keys may have the same canonical key.
       if (isKept && !positions.has(key) && selects(key)) positions.set(key, position);
     });
     return positions;

@@ -48,12 +48,10 @@ interface Scenario {
   readonly blocks?: boolean;
   readonly servesAll?: boolean;
   readonly samples?: SampleFilter;
-  /** These brokers ignore a filter of samples. */
-  readonly older?: readonly string[];
 }
 
 function subscribeTo(cluster: FaultyCluster, scenario: Scenario = {}) {
-  const { tamper = (cursor) => cursor, blocks = true, samples, older = [] } = scenario;
+  const { tamper = (cursor) => cursor, blocks = true, samples } = scenario;
   const { cutOff } = cluster;
   /** The replica of a broker that is cut off stays at the start of the log. */
   const stale = new PartitionBench({ clock: cluster.clock, defer: queueMicrotask });
@@ -77,7 +75,7 @@ function subscribeTo(cluster: FaultyCluster, scenario: Scenario = {}) {
     relay: (id, cursor, signal, filter) =>
       cluster.transmit(
         id,
-        filter === undefined || older.includes(id)
+        filter === undefined
           ? relayEvents(brokerOf(id), tamper(cursor), signal)
           : relaySamples(brokerOf(id), tamper(cursor), filter, signal),
       ),
@@ -139,19 +137,6 @@ test('every report arrives once and in order', TIMEOUT, async () => {
 
 test('every selected sample arrives once and in order', TIMEOUT, async () => {
   expect(await simulate({ samples: SAMPLES })).toBeUndefined();
-});
-
-test('a feed of samples skips older replicas, and names a partition that has no other', async () => {
-  const cluster = new FaultyCluster(1, PARTITIONS);
-  for (const [at, ids] of [['b'], ['b', 'c'], ['self']].entries())
-    cluster.tenures[at] = new Map(ids.map((id) => [id, {}]));
-  const { subscriber, send, close } = subscribeTo(cluster, { samples: SAMPLES, older: ['b'] });
-  await settle();
-  for (const partition of [0, 1, 2]) await send(partition);
-  await cluster.clock.advance(1_000);
-  await close();
-  expect([...subscriber.unreachable]).toEqual([0]);
-  expect(subscriber.hostIds).toEqual([[], ['host-1-0'], ['host-2-0']]);
 });
 
 test.for<[string, number]>([

@@ -63,18 +63,16 @@ export function sampleSource(source: FeedSource, filter: SampleFilter): FeedSour
   return {
     ...source,
     selection: compileSelection(filter, source.clock),
-    relay: (address, cursor, signal) => confirmedSamples(source.relay(address, cursor, signal, filter)),
+    relay: (address, cursor, signal) => skipOpening(source.relay(address, cursor, signal, filter)),
   };
 }
 
-/** Ends the relay of an older broker, which ignores the filter and sends reports. */
-async function* confirmedSamples(messages: AsyncIterable<SubscribeEvent>): AsyncGenerator<SubscribeEvent> {
-  let isConfirmed = false;
+/** The first event of a relay of samples has no position and no data. */
+async function* skipOpening(messages: AsyncIterable<SubscribeEvent>): AsyncGenerator<SubscribeEvent> {
   for await (const message of messages) {
     const { event } = message;
-    if (isConfirmed) yield message;
-    else if (event?.$case === 'idle' && event.value.streamsSamples === true) isConfirmed = true;
-    else return;
+    const isOpening = event?.$case === 'idle' && event.value.streamsSamples === true;
+    if (!isOpening) yield message;
   }
 }
 

@@ -112,9 +112,7 @@ test('a silent server gets three attempts', async () => {
 
 test('an error in the 200 response to the completion fails and aborts the upload', async () => {
   const { bucket, requests } = await serve(({ url = '' }, response) => {
-    response
-      .setHeader('etag', '"1"')
-      .end(url.includes('uploads') ? UPLOAD_BEGUN : s3Error('QuotaExceeded'));
+    response.setHeader('etag', '"1"').end(url.includes('uploads') ? UPLOAD_BEGUN : s3Error('QuotaExceeded'));
   });
   await expect(bucket.put('1/a', [LARGE])).rejects.toMatchObject({ code: 'resource_exhausted' });
   expect(requests.at(-1)).toBe('DELETE /b/1/a?uploadId=u');

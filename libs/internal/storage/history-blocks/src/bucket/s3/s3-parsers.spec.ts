@@ -86,7 +86,7 @@ test.each([
   ['s3/s3-credentials.ts', 'text.split(/[\\r\\n]/)', 'text.split(/\\n/)', 'secret key is missing'],
   ['s3/s3-credentials.ts', "profiles.get('default') ??", '[...profiles.values()][0] ??', 'wrong keys'],
   ['s3/s3-credentials.ts', '(?:"[^"]*")*', '', 'secret key is missing'],
-  ['s3/s3-xml.ts', "if (!xml.includes(`</${root}>`)) return undefined;", '', 'truncated listing'],
+  ['s3/s3-xml.ts', 'if (!xml.includes(`</${root}>`)) return undefined;', '', 'truncated listing'],
   ['s3/s3-xml.ts', 'entityDecoder: new EntityDecoder(),', '', 'wrong listing'],
 ])('the fuzzer finds a bug in %s at %s', async (file, from, to, violation) => {
   const planted = await importWithBug<object>(new URL('..', import.meta.url), [file, from, to], file);
