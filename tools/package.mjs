@@ -1,14 +1,14 @@
-// Packs every library and app into dist/packages. `npm run package` builds them first.
+// Packs the apps, the public libraries and the internal libraries that these need into dist/packages.
+// `npm run package` builds them first.
 //
-// Each library also gets a folder with the tarballs of itself and of its ringwatch dependencies. npm installs
-// these side by side, so several libraries share one copy of each class. Bundled dependencies would be nested
-// copies, which break `instanceof`.
+// Each public library also gets a folder with the tarballs of itself and of its ringwatch dependencies. npm
+// installs these side by side, so several libraries share one copy of each class. Bundled dependencies would
+// be nested copies, which break `instanceof`.
 //
 // usage: node tools/package.mjs [FOLDER]
 import { execFileSync } from 'node:child_process';
 import {
   copyFileSync,
-  globSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -21,16 +21,20 @@ import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { addCommonJsBuild } from './commonjs-build.ts';
 import { APPS } from './launch/bundles.mjs';
-import { stripInternalMembers } from './services/internal-members.mjs';
 import { listLibraries } from './services/projects.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const destination = resolve(process.argv[2] ?? join(root, 'dist', 'packages'));
 
-const libraries = listLibraries(root)
-  .map((folder) => join(root, folder))
-  .filter((folder) => readManifest(folder).private !== true);
-const manifests = new Map(libraries.map(readManifest).map((manifest) => [manifest.name, manifest]));
+const manifests = new Map();
+const folders = new Map();
+for (const folder of listLibraries(root).map((path) => join(root, path))) {
+  const manifest = readManifest(folder);
+  manifests.set(manifest.name, manifest);
+  folders.set(manifest.name, folder);
+}
+const publicLibraries = [...manifests.keys()].filter((name) => manifests.get(name).private !== true);
+const packedLibraries = new Set(publicLibraries.flatMap((name) => [...listRequiredPackages(name)]));
 const publicLibraries = [...manifests.values()].filter(({ nx }) => nx.tags.includes('scope:public'));
 const commonJsLibraries = new Set(publicLibraries.flatMap(({ name }) => [...listRequiredPackages(name)]));
 // The CLI's package is the root package, `ringwatch`, which also contains the other apps.
@@ -42,6 +46,7 @@ mkdirSync(destination, { recursive: true });
 const tarballs = new Map();
 const staging = mkdtempSync(join(tmpdir(), 'ringwatch-package-'));
 try {
+  const libraries = Array.from(packedLibraries, (name) => folders.get(name));
   const unpacked = pack(libraries, staging).map(unpackLibrary);
   for (const { name, filename, size } of pack([...apps, ...unpacked], destination)) {
     tarballs.set(name, filename);
@@ -49,7 +54,7 @@ try {
   }
   await Promise.all(unpacked.map(stageLibrary));
   pack(unpacked, staging);
-  for (const library of manifests.keys()) writeLibraryFolder(library);
+  for (const library of publicLibraries) writeLibraryFolder(library);
 } finally {
   rmSync(staging, { recursive: true });
 }
@@ -59,19 +64,17 @@ function readManifest(folder) {
   return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
 }
 
-function pack(folders, target) {
-  const args = ['pack', '--json', '--ignore-scripts', '--pack-destination', target, ...folders];
+function pack(sources, target) {
+  const args = ['pack', '--json', '--ignore-scripts', '--pack-destination', target, ...sources];
   const output = execFileSync('npm', args, { cwd: root, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 });
   return Object.values(JSON.parse(output));
 }
 
-/** Unpacks a library, strips the internal members from its declarations, and returns its folder. */
+/** Unpacks a library, and returns its folder. */
 function unpackLibrary({ name, filename }) {
   const folder = join(staging, basename(name));
   mkdirSync(folder);
   execFileSync('tar', ['-xzf', join(staging, filename), '-C', folder, '--strip-components=1']);
-  for (const file of globSync(join(folder, 'dist/**/*.d.ts')))
-    writeFileSync(file, stripInternalMembers(readFileSync(file, 'utf8')));
   return folder;
 }
 
@@ -87,7 +90,7 @@ async function stageLibrary(folder) {
     manifest.peerDependencies = { ...manifest.peerDependencies, [name]: version };
     manifest.peerDependenciesMeta = { ...manifest.peerDependenciesMeta, [name]: { optional: true } };
   }
-  if (commonJsLibraries.has(manifest.name)) Object.assign(manifest, await addCommonJsBuild(folder, manifest));
+  Object.assign(manifest, await addCommonJsBuild(folder, manifest));
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
 }
 
@@ -107,12 +110,7 @@ function writeLibraryFolder(library) {
 function listRequiredPackages(library) {
   const names = new Set([library]);
   for (const name of names) {
-    const manifest = manifests.get(name);
-    if (manifest === undefined)
-      throw new Error(
-        `cannot pack ${library}: ${name} is private; remove the dependency or its "private" field`,
-      );
-    for (const dependency of Object.keys(manifest.dependencies ?? {}))
+    for (const dependency of Object.keys(manifests.get(name).dependencies ?? {}))
       if (dependency.startsWith('@ringwatch/')) names.add(dependency);
   }
   return names;

@@ -2,7 +2,7 @@
 // @module-tag consul
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { globSync, mkdtempSync, readFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -118,11 +118,11 @@ test('this spec covers the libraries that the README lists', () => {
   expect(readme.match(/(?<=^\| \[`@ringwatch\/)[\w-]+/gm)).toEqual(LIBRARIES);
 });
 
-test.each(['', 'partition'])('the declarations in the folder "%s" lack internal members', async (folder) => {
-  const [tarball = ''] = globSync(join(packages, folder, 'ringwatch-partition-*.tgz'));
-  const { stdout } = await execute('tar', ['-xzOf', tarball, 'package/dist/partition-state.d.ts']);
-  expect(stdout).toContain('appliedIndex');
-  expect(stdout).not.toContain('storeSwitch');
+test('only the public libraries have a folder, and only their dependencies are packed', () => {
+  const folders = readdirSync(packages).filter((name) => !name.endsWith('.tgz'));
+  expect(folders.toSorted()).toEqual(LIBRARIES.toSorted());
+  expect(globSync('ringwatch-kernel-*.tgz', { cwd: packages })).toHaveLength(1);
+  expect(globSync('**/ringwatch-partition-*.tgz', { cwd: packages })).toEqual([]);
 });
 
 test('the test registry receives the request for a missing ringwatch dependency', async () => {
@@ -213,7 +213,7 @@ test.each([
   expect(registryRequests).toEqual([]);
 });
 
-test('tarballs of `npm pack`, as earlier releases document them, install and mix with a folder', async () => {
+test('tarballs of `npm pack` install and mix with a folder', async () => {
   const project = new ConsumerProject(registryUrl());
   const workspaces = ['-w', '@ringwatch/kernel', '-w', '@ringwatch/hash-ring'];
   await execute('npm', ['pack', '--pack-destination', project.path, ...workspaces], { cwd: ROOT });

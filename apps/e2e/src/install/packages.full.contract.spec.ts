@@ -25,10 +25,19 @@ interface Manifest {
 const manifestOf = (folder: string): Manifest =>
   JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
 
-/** Every library that others may install. */
-const LIBRARIES = listLibraries(ROOT)
-  .map((path) => ({ folder: join(ROOT, path), ...manifestOf(join(ROOT, path)) }))
-  .filter((library) => library.private !== true);
+/** The public libraries, and the internal ones that they need. */
+function listPackedLibraries(): (Manifest & { readonly folder: string })[] {
+  const all = listLibraries(ROOT).map((path) => ({
+    folder: join(ROOT, path),
+    ...manifestOf(join(ROOT, path)),
+  }));
+  const packed = new Set(all.filter((library) => library.private !== true));
+  for (const { dependencies = {} } of packed)
+    for (const library of all) if (library.name in dependencies) packed.add(library);
+  return [...packed];
+}
+
+const LIBRARIES = listPackedLibraries();
 
 /**
  * A consumer project with only the packed libraries and their declared dependencies, and in particular

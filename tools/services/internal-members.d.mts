@@ -1,1 +1,0 @@
-export function stripInternalMembers(text: string): string;
