@@ -12,7 +12,7 @@ import {
 import { Fault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/text';
 import { Failure } from '@ringwatch/operator-client';
-import { glob } from 'tinyglobby';
+import { globFiles } from '../glob-files.ts';
 
 const FILES_MAX = 10_000;
 
@@ -36,9 +36,9 @@ export async function convertFile(file: string): Promise<DashboardFile> {
 }
 
 async function findInFolder(folder: string): Promise<string[]> {
-  const names = await glob('**/*', { cwd: folder, ignore: ['**/node_modules'] });
+  const names = await globFiles('**/*', folder, 'node_modules');
   const files: string[] = [];
-  for (const name of names.sort()) {
+  for (const name of names) {
     const file = join(folder, name);
     if ((await isJsonFile(file)) || (await isManifest(file))) files.push(file);
   }

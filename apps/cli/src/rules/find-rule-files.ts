@@ -4,12 +4,14 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { EXIT, Failure } from '@ringwatch/operator-client';
-import { glob, isDynamicPattern } from 'tinyglobby';
+import { globFiles } from '../glob-files.ts';
 
 /** `rules sync` names a file `rule_files:CONFIGURATION:FILE`. */
 export const SYNC_PREFIX = 'rule_files:';
 const FILES_MAX = 10_000;
 const GIT_TIMEOUT_MS = 10_000;
+const GLOB_SYNTAX = /[*?[{(]/;
+const RULE_FILE = /\.(yml|yaml|rules)$/i;
 
 /** A file that is named twice is listed once. A missing file is listed, so that reading it fails. */
 export async function findRuleFiles(args: readonly string[]): Promise<string[]> {
@@ -23,18 +25,18 @@ export async function findRuleFiles(args: readonly string[]): Promise<string[]> 
 
 async function expand(arg: string): Promise<string[]> {
   const kind = await stat(arg).catch(() => undefined);
-  if (kind === undefined ? !isDynamicPattern(arg) : !kind.isDirectory()) return [arg];
-  const files =
-    kind === undefined
-      ? await glob(arg, { absolute: isAbsolute(arg), expandDirectories: false })
-      : (await glob('**/*.{yml,yaml,rules}', { cwd: arg, caseSensitiveMatch: false })).map((file) =>
-          join(arg, file),
-        );
+  if (kind === undefined ? !GLOB_SYNTAX.test(arg) : !kind.isDirectory()) return [arg];
+  const files = kind === undefined ? await globFiles(arg) : await findInFolder(arg);
   if (files.length === 0)
     throw new Failure(
       `found no rule file in ${arg}; check the path, or add an empty file to prune all rules`,
     );
-  return files.sort();
+  return files;
+}
+
+async function findInFolder(folder: string): Promise<string[]> {
+  const names = await globFiles('**/*', folder);
+  return names.filter((name) => RULE_FILE.test(name)).map((name) => join(folder, name));
 }
 
 /**
