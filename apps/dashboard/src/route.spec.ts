@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   CLUSTER,
@@ -38,7 +38,7 @@ test.each([
   expect(formatRoute(parseRoute(url.pathname, url.search))).toBe(address);
 });
 
-test('every route round-trips through its URL', () => {
+test('every route round-trips through its URL', async () => {
   const text = fc.string({ unit: 'binary-ascii', minLength: 1 }).map((each) => each.trim() || 'x');
   const span = fc
     .tuple(fc.integer({ min: 0, max: 2e12 }), fc.integer({ min: 1, max: 1e9 }))
@@ -71,7 +71,7 @@ test('every route round-trips through its URL', () => {
     details: fc.boolean(),
     tables: fc.array(text, { maxLength: 3 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fleet, host, fc.constant(CLUSTER)), (route) => {
       expect(reread(route as Route)).toEqual(route);
     }),
@@ -158,8 +158,8 @@ test('relative times that end in the past select a fixed range', () => {
   expect(end).toBeCloseTo(Date.now() / 1_000 - 86_400, -2);
 });
 
-test('a range keeps its length as text', () => {
-  fc.assert(
+test('a range keeps its length as text', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 3e8 }), (seconds) => {
       expect(secondsOfRange(rangeOfSeconds(seconds))).toBe(seconds);
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { canonicalJson, hashOf, type JsonValue } from './canonical-json.ts';
 
@@ -7,16 +7,16 @@ const json = fc
   .filter((value) => !JSON.stringify(value).includes('__proto__')) as fc.Arbitrary<JsonValue>;
 
 describe('canonical JSON', () => {
-  test('parses back to the same value', () => {
-    fc.assert(
+  test('parses back to the same value', async () => {
+    await fc.assert(
       fc.property(json, (value) => {
         expect(JSON.parse(canonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
       }),
     );
   });
 
-  test('does not depend on the order of keys', () => {
-    fc.assert(
+  test('does not depend on the order of keys', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), json), (value) => {
         fc.pre(!Object.hasOwn(value, '__proto__'));
         const turned = Object.fromEntries(Object.entries(value).reverse());

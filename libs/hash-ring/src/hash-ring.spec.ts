@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { caseCount } from '../../../tools/services/seeds.mjs';
@@ -58,7 +58,7 @@ function replicasByDefinition(members: readonly RingMember[], key: string, count
   return idsOf(chosen);
 }
 
-test('replica sets match the brute-force reference for any members, weights, zones and keys', () => {
+test('replica sets match the brute-force reference for any members, weights, zones and keys', async () => {
   const count = fc.integer({ min: 1, max: 9 });
   const property = fc.property(membersArb, fc.string(), count, (members, key, n) => {
     fc.pre(members.some((member) => member.weight > 0));
@@ -66,7 +66,7 @@ test('replica sets match the brute-force reference for any members, weights, zon
     expect(idsOf(ring.replicasOf(key, n))).toEqual(replicasByDefinition(members, key, n));
     expect(ring.ownerOf(key)).toEqual(walkByDefinition(members, key)[0]);
   });
-  fc.assert(property, { numRuns: caseCount(500) });
+  await fc.assert(property, { numRuns: caseCount(500) });
 });
 
 describe('determinism', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { HashRing, type RingMember } from './hash-ring.ts';
 import { RING_SIZE } from './partition.ts';
@@ -10,7 +10,7 @@ const membersArb = fc.uniqueArray(
   { selector: ({ id }) => id, minLength: 1 },
 );
 
-test('ranges cover the ring once and name the owner of each position', () => {
+test('ranges cover the ring once and name the owner of each position', async () => {
   const property = fc.property(membersArb, (members) => {
     const ring = HashRing.of(members, TOKENS);
     let next = 0;
@@ -21,10 +21,10 @@ test('ranges cover the ring once and name the owner of each position', () => {
     }
     expect(next).toBe(RING_SIZE);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-test('moves cover exactly the positions whose owner differs between two rings', () => {
+test('moves cover exactly the positions whose owner differs between two rings', async () => {
   const positions = fc.array(fc.integer({ min: 0, max: RING_SIZE - 1 }), { minLength: 20 });
   const property = fc.property(membersArb, membersArb, positions, (before, after, samples) => {
     const [from, to] = [HashRing.of(before, TOKENS), HashRing.of(after, TOKENS)];
@@ -35,7 +35,7 @@ test('moves cover exactly the positions whose owner differs between two rings', 
       expect([move?.from?.id, move?.to?.id]).toEqual(old === next ? [undefined, undefined] : [old, next]);
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('moves from an empty ring have no previous owner', () => {

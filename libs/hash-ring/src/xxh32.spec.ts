@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../tools/services/seeds.mjs';
 import xxhash from 'xxhash-wasm';
@@ -16,19 +16,19 @@ test.each(golden)('the stored hash of %j is %i', (text, hash) => {
   expect(xxh32(text)).toBe(hash);
 });
 
-test('the hash of any string matches xxhash-wasm over its UTF-8', () => {
+test('the hash of any string matches xxhash-wasm over its UTF-8', async () => {
   const text = fc.string({ unit: 'grapheme', maxLength: 80 });
   const property = fc.property(text, (value) => xxh32(value) === h32(value, 0));
-  expect(fc.check(property, { numRuns: caseCount(2_000) })).toMatchObject({ failed: false });
+  await expect(fc.assert(property, { numRuns: caseCount(2_000) })).resolves.toBeUndefined();
 });
 
-test('the hash of any bytes matches xxhash-wasm at any buffer offset', () => {
+test('the hash of any bytes matches xxhash-wasm at any buffer offset', async () => {
   const bytes = fc.uint8Array({ maxLength: 100 });
   const skipped = fc.integer({ min: 0, max: 7 });
   const property = fc.property(bytes, skipped, (value, skip) => {
     return xxh32Bytes(value.subarray(skip)) === h32Raw(value.slice(skip), 0);
   });
-  expect(fc.check(property, { numRuns: caseCount(2_000) })).toMatchObject({ failed: false });
+  await expect(fc.assert(property, { numRuns: caseCount(2_000) })).resolves.toBeUndefined();
 });
 
 test('a host keeps its partition, and every partition gets hosts', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RE2JS } from 're2js';
 import { expect, test } from 'vitest';
 import { acceptedValues, compileMatcher } from './matcher.ts';
@@ -19,7 +19,7 @@ test('a list of values is recognised', () => {
   expect(acceptedValues({ name: 'a', type: '=~', value: '(a)|(b)' })).toBeUndefined();
 });
 
-test('the shortcut for lists agrees with the regular expression engine', () => {
+test('the shortcut for lists agrees with the regular expression engine', async () => {
   const pattern = fc.string({
     unit: fc.constantFrom('a', '|', '(', ')', '\\.', '\\\\', '\\|', '-', '.'),
     maxLength: 5,
@@ -37,7 +37,7 @@ test('the shortcut for lists agrees with the regular expression engine', () => {
       outcome(() => RE2JS.compile(value, RE2JS.DOTALL).matches(input)),
     );
   });
-  fc.assert(agrees, { seed: 1, numRuns: 3_000 });
+  await fc.assert(agrees, { seed: 1, numRuns: 3_000 });
 });
 
 test('a long list of values may have a suffix, but may not be repeated', () => {

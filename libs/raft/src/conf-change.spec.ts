@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   asV2,
@@ -29,20 +29,20 @@ const changeArb: fc.Arbitrary<ConfChange | ConfChangeV2> = fc.oneof(
   }),
 );
 
-test('a change survives an encode and decode round trip', () => {
-  fc.assert(
+test('a change survives an encode and decode round trip', async () => {
+  await fc.assert(
     fc.property(changeArb, (change) => {
       expect(decodeConfChange(encodeConfChange(change))).toEqual(change);
     }),
   );
 });
 
-test('decoding arbitrary bytes fails only with data_loss', () => {
+test('decoding arbitrary bytes fails only with data_loss', async () => {
   const entryArb = fc.record({
     type: fc.constantFrom('EntryConfChange' as const, 'EntryConfChangeV2' as const),
     data: fc.uint8Array({ maxLength: 30 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(entryArb, (entry) => {
       try {
         const change = decodeConfChange(entry);

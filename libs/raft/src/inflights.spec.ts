@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Inflights } from './inflights.ts';
 
@@ -11,9 +11,9 @@ const commandsArb = fc.array(
   { maxLength: 200 },
 );
 
-test('matches a plain list for any sequence of adds, frees and resets', () => {
+test('matches a plain list for any sequence of adds, frees and resets', async () => {
   const limitArb = fc.integer({ min: 1, max: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(limitArb, commandsArb, (messagesMax, commands) => {
       const inflights = new Inflights({ messagesMax, bytesMax: 100 });
       let list: { index: number; bytes: number }[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encodedBytes, ENTRY_OVERHEAD_BYTES } from './entry-size.ts';
 import { RaftLog } from './log.ts';
@@ -27,8 +27,8 @@ const terms = (log: RaftLog): (number | undefined)[] =>
   Array.from({ length: log.lastIndex - log.firstIndex + 1 }, (_, i) => log.term(log.firstIndex + i));
 
 describe('slice', () => {
-  test('respects the byte limit across stable and unstable entries, but returns at least one entry', () => {
-    fc.assert(
+  test('respects the byte limit across stable and unstable entries, but returns at least one entry', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(6),
         fc.nat(6),
@@ -75,8 +75,8 @@ describe('appendAfter', () => {
     expect(terms(log)).toEqual(after);
   });
 
-  test('never truncates matching entries, so a stale message keeps the later entries', () => {
-    fc.assert(
+  test('never truncates matching entries, so a stale message keeps the later entries', async () => {
+    await fc.assert(
       fc.property(fc.nat(5), fc.nat(5), fc.nat(12), fc.nat(12), (stable, unstable, from, count) => {
         const { log } = logOf(stable, unstable);
         const before = terms(log);
@@ -116,11 +116,11 @@ test.each([
   },
 );
 
-test('the match hint is never below the true match index of two logs', () => {
+test('the match hint is never below the true match index of two logs', async () => {
   const logArb = fc
     .array(fc.integer({ min: 1, max: 4 }), { maxLength: 10 })
     .map((drawn) => entries(...drawn.toSorted((a, b) => a - b)));
-  fc.assert(
+  await fc.assert(
     fc.property(logArb, logArb, (ours, theirs) => {
       const { log } = logOf(0, 0);
       log.append(ours);
@@ -194,9 +194,9 @@ test.each([
   },
 );
 
-test('matches a plain list for any mix of appends, overwrites, completed writes and compactions', () => {
+test('matches a plain list for any mix of appends, overwrites, completed writes and compactions', async () => {
   const stepArb = fc.tuple(fc.constantFrom('append', 'replace', 'write', 'done', 'compact'), fc.nat(6));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(stepArb, { maxLength: 60 }), (steps) => {
       const { log, storage } = logOf(0, 0);
       const plain: number[] = [1];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Fault } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import type { ConfChangeSingle, ConfChangeType } from './conf-change.ts';
@@ -46,8 +46,8 @@ function applyStep(
   );
 }
 
-test('every configuration keeps its invariants under any sequence of changes', () => {
-  fc.assert(
+test('every configuration keeps its invariants under any sequence of changes', async () => {
+  await fc.assert(
     fc.property(fc.array(stepArb, { maxLength: 30 }), (steps) => {
       let confState = confStateOf([1, 2, 3]);
       for (const step of steps) {
@@ -73,14 +73,14 @@ test('every configuration keeps its invariants under any sequence of changes', (
   );
 });
 
-test('every quorum of a configuration intersects every quorum of its successor', () => {
+test('every quorum of a configuration intersects every quorum of its successor', async () => {
   const majorities = ({ voters, votersOutgoing }: ConfState): NodeId[][] =>
     subsets(memberIds(confStateOf([...voters, ...votersOutgoing]))).filter((set) =>
       [voters, votersOutgoing].every((half) => {
         return half.length === 0 || half.filter((id) => set.includes(id)).length * 2 > half.length;
       }),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(stepArb, { maxLength: 12 }), (steps) => {
       let confState = confStateOf([1, 2, 3]);
       for (const step of steps) {
@@ -97,8 +97,8 @@ test('every quorum of a configuration intersects every quorum of its successor',
   );
 });
 
-test('entering and leaving a joint configuration gives the same members as the simple change', () => {
-  fc.assert(
+test('entering and leaving a joint configuration gives the same members as the simple change', async () => {
+  await fc.assert(
     fc.property(changesArb, (changes) => {
       const simple = attempt(() => changeSimply(confStateOf([1, 2, 3], [4]), changes));
       if (simple === undefined) return;

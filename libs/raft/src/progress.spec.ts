@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Progress } from './progress.ts';
 
@@ -91,13 +91,13 @@ test.each([
   },
 );
 
-test('match never decreases and stays below next, for any sequence of events', () => {
+test('match never decreases and stays below next, for any sequence of events', async () => {
   const eventArb = fc.tuple(
     fc.constantFrom('ack', 'reject', 'send', 'probe', 'replicate', 'snapshot'),
     fc.nat({ max: 20 }),
     fc.nat({ max: 20 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(eventArb, { maxLength: 60 }), (events) => {
       const progress = new Progress(1, false, LIMITS);
       for (const [event, a, b] of events) {

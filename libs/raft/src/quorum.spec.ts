@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { NodeId } from './message.ts';
 import { committedIndex, majorityIndex, majorityVote, voteResult, type Electorate } from './quorum.ts';
@@ -32,16 +32,16 @@ function byTrying({ voters, votersOutgoing }: Electorate, votes: ReadonlyMap<Nod
   return wins(false) ? 'VoteWon' : wins(true) ? 'VotePending' : 'VoteLost';
 }
 
-test('majorityIndex matches the reference implementation', () => {
-  fc.assert(
+test('majorityIndex matches the reference implementation', async () => {
+  await fc.assert(
     fc.property(idsArb, ackedArb, (voters, acked) => {
       expect(majorityIndex(voters, acked)).toBe(byCounting(voters, (id) => acked.ackedIndex(id) ?? 0));
     }),
   );
 });
 
-test('a joint quorum commits the lower of its two indexes, regardless of the order of halves and ids', () => {
-  fc.assert(
+test('a joint quorum commits the lower of its two indexes, regardless of the order of halves and ids', async () => {
+  await fc.assert(
     fc.property(electorateArb, ackedArb, ({ voters, votersOutgoing }, acked) => {
       const index = committedIndex({ voters, votersOutgoing }, acked);
       expect(index).toBe(Math.min(majorityIndex(voters, acked), majorityIndex(votersOutgoing, acked)));
@@ -51,8 +51,8 @@ test('a joint quorum commits the lower of its two indexes, regardless of the ord
   );
 });
 
-test('the quorum index never decreases when a member acknowledges more', () => {
-  fc.assert(
+test('the quorum index never decreases when a member acknowledges more', async () => {
+  await fc.assert(
     fc.property(idsArb, ackedArb, fc.nat({ max: 30 }), (voters, acked, lucky) => {
       const more = { ackedIndex: (id: NodeId) => (acked.ackedIndex(id) ?? 0) + (id === lucky ? 3 : 0) };
       expect(majorityIndex(voters, more)).toBeGreaterThanOrEqual(majorityIndex(voters, acked));
@@ -60,8 +60,8 @@ test('the quorum index never decreases when a member acknowledges more', () => {
   );
 });
 
-test('voteResult matches the reference implementation', () => {
-  fc.assert(
+test('voteResult matches the reference implementation', async () => {
+  await fc.assert(
     fc.property(electorateArb, votesArb, (electorate, votes) => {
       const { voters, votersOutgoing } = electorate;
       expect(voteResult(electorate, votes)).toBe(byTrying(electorate, votes));

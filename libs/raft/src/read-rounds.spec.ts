@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { confStateOf } from './membership.ts';
 import { NO_ENTRIES, type NodeId } from './message.ts';
@@ -31,9 +31,9 @@ test('a read is confirmed when a quorum acknowledges its round or a later round'
   expect(rounds.pending).toBe(0);
 });
 
-test('delayed, duplicate or reordered responses never confirm a newer round', () => {
+test('delayed, duplicate or reordered responses never confirm a newer round', async () => {
   const responseArb = fc.tuple(fc.integer({ min: 2, max: 5 }), fc.integer({ min: 1, max: 8 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(responseArb, { maxLength: 40 }), (responses) => {
       const rounds = reading(1, 2, 3, 4, 5, 6, 7, 8);
       const best = new Map<NodeId, number>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../tools/services/seeds.mjs';
 import { BEACONS, Keyspace, SLOT_COUNT, slotOf, type KeyProfile, type KeyRef } from './index.ts';
@@ -92,18 +92,18 @@ describe('the bare profile builds the documented keys', () => {
 describe.each(PROFILES)('profile %s', (profile) => {
   const keys = new Keyspace({ profile, prefix: 'acme' });
 
-  test('parse inverts build', () => {
+  test('parse inverts build', async () => {
     const parsed = fc.property(refOf(profile), (one) => {
       expect(keys.parse(keys.build(one))).toEqual(one);
     });
-    fc.assert(parsed, { numRuns: caseCount(2_000) });
+    await fc.assert(parsed, { numRuns: caseCount(2_000) });
   });
 
-  test('distinct names never share a key', () => {
+  test('distinct names never share a key', async () => {
     const shared = fc.property(name, name, (a, b) => {
       expect(keys.host(a) === keys.host(b)).toBe(a === b);
     });
-    fc.assert(shared, { numRuns: caseCount(2_000) });
+    await fc.assert(shared, { numRuns: caseCount(2_000) });
   });
 
   test('parse accepts no other spelling of a key', () => {

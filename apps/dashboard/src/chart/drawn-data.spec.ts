@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { drawnData } from './drawn-data.ts';
 
-test('values of any magnitude are scaled into a drawable range without loss', () => {
+test('values of any magnitude are scaled into a drawable range without loss', async () => {
   const value = fc.double({ noNaN: true, noDefaultInfinity: true });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { minLength: 1 }), (column) => {
       const { data, magnitude } = drawnData([...column.keys()], [column], 'lines', 2);
       const drawn = data[1] as number[];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
 import type { Box } from './fleet-grid.ts';
@@ -27,8 +27,8 @@ const width = fc.integer({ min: 320, max: 2_600 });
 const height = fc.integer({ min: 240, max: 1_400 });
 
 describe('the map', () => {
-  test('has a cell for every host, within bounds and without overlap, with or without groups', () => {
-    fc.assert(
+  test('has a cell for every host, within bounds and without overlap, with or without groups', async () => {
+    await fc.assert(
       fc.property(count, racks, racks, width, height, (n, outer, inner, w, h) => {
         const all = hosts(n, (i) => ({ rack: String(i % outer), row: String(i % inner) }));
         const layout = layoutFleet(groupHosts(all, ['rack', 'row']), w, h);
@@ -71,9 +71,9 @@ describe('the map', () => {
     expect(areaOf(boxes(layout)) / (1400 * 700)).toBeGreaterThan(0.55);
   });
 
-  test('cells have one size in all groups, and each lies within the frames of its groups', () => {
+  test('cells have one size in all groups, and each lies within the frames of its groups', async () => {
     const skew = fc.integer({ min: 1, max: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(count, racks, skew, width, height, (n, groups, power, w, h) => {
         const all = hosts(n, (i) => ({
           rack: String(Math.floor(groups * (i / n) ** power)),

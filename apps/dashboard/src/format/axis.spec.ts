@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { axisEnds, fittedEnds, scaleEnds, shareOfScale, ticksOf, TICKS_MAX } from './axis.ts';
@@ -31,8 +31,8 @@ const anyData = fc.oneof(
 );
 
 describe('an axis', () => {
-  test('has finite ends in order with all data inside, for every sign and magnitude', () => {
-    fc.assert(
+  test('has finite ends in order with all data inside, for every sign and magnitude', async () => {
+    await fc.assert(
       fc.property(anyData, anyUnit, (data, unit) => {
         const [min, max] = [Math.min(...data), Math.max(...data)];
         for (const { low, high } of [
@@ -58,8 +58,8 @@ describe('an axis', () => {
 
   test.each([axisEnds, fittedEnds])(
     'has a few ascending ticks within its ends, with distinct labels',
-    (endsOf) => {
-      fc.assert(
+    async (endsOf) => {
+      await fc.assert(
         fc.property(anyData, anyUnit, fc.integer({ min: 1, max: 30 }), (data, unit, room) => {
           const ends = endsOf(Math.min(...data), Math.max(...data), unit);
           const ticks = ticksOf(ends, unit, room);

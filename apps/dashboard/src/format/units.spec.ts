@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { rateBetween, ratesOf } from './rate.ts';
@@ -92,7 +92,7 @@ test('a timestamp is formatted in local time, and a small value as a duration', 
   expect(formatValue(1.7e15, 'instant')).toBe('1.7e15 s');
 });
 
-test('a non-zero value never shows as zero, and units roll over in time', () => {
+test('a non-zero value never shows as zero, and units roll over in time', async () => {
   const units = [
     'percent',
     'bytes',
@@ -102,7 +102,7 @@ test('a non-zero value never shows as zero, and units roll over in time', () => 
     'celsius',
     'number',
   ] as const;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.double({ noNaN: true, noDefaultInfinity: true }),
       fc.constantFrom<Unit[]>(...units),

@@ -1,5 +1,5 @@
 import type { QueryBucket, QuerySeries } from '@ringwatch/kernel/text';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { BucketScale } from './bucket-scale.ts';
 import { coarsenCells, heatmapCells, type HeatmapCell } from './heatmap-cells.ts';
@@ -91,7 +91,7 @@ test('a narrow histogram has its bounds as ticks, and an open bucket has infinit
   expect(ticksOf(scaleOf([0.1, 1], [1, Infinity]), 7)).toEqual([0.1, 0.15, 0.2, 0.3, 0.5, 0.7, 1, Infinity]);
 });
 
-test('cells of any schemas keep all observations, and are drawn in order with a height', () => {
+test('cells of any schemas keep all observations, and are drawn in order with a height', async () => {
   const histogram = fc
     .record({
       schema: fc.integer({ min: -2, max: 4 }),
@@ -106,7 +106,7 @@ test('cells of any schemas keep all observations, and are drawn in order with a 
         return [Math.min(...bounds), Math.max(...bounds), 1];
       }),
     ]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(histogram, { minLength: 1, maxLength: 4 }), (histograms) => {
       const [cells = []] = heatmapCells(
         histograms.map((buckets) => seriesOf(buckets)),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { secondsOfRange } from '../route.ts';
 import { stepFor } from './chart-step.ts';
@@ -9,9 +9,9 @@ test('short ranges are not downsampled, and long ranges are reduced to a drawabl
   expect(steps).toEqual([0, 0, 0, 2, 5, 30, 120, 900, 1_800, 10_800]);
 });
 
-test('any long range has between 350 and 901 points', () => {
+test('any long range has between 350 and 901 points', async () => {
   const seconds = fc.double({ min: 901, max: 4e9, noNaN: true });
-  fc.assert(
+  await fc.assert(
     fc.property(seconds, (end) => {
       const points = end / stepFor({ start: 0, end });
       expect(points).toBeGreaterThan(350);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { SeenReport } from '../live/subscription.ts';
 import { backfill } from './backfill.ts';
@@ -39,9 +39,9 @@ describe('window', () => {
     expect([window.times, window.column('load1'), window.keys()]).toEqual([kept, kept, ['load1']]);
   });
 
-  test('pushed and queried reports are deduplicated and sorted', () => {
+  test('pushed and queried reports are deduplicated and sorted', async () => {
     const times = fc.uniqueArray(fc.integer({ min: 1, max: 50 }), { maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(times, times, (pushed, queried) => {
         const filled = new HostWindow();
         filled.receive(

@@ -6,7 +6,7 @@ import { sameReport } from '@ringwatch/metrics';
 import { reportOf } from '@ringwatch/metrics/fake';
 import { RedisHistory, RedisStore } from '@ringwatch/metrics-store';
 import { Keyspace } from '@ringwatch/redis-keyspace';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
@@ -73,7 +73,7 @@ describe.runIf(server.available)('the simulated store and Redis', () => {
 
   test.each(['raw', 'packed'])('return and store the same data: %s', { timeout: 60_000 }, async (layout) => {
     const store = layout === 'raw' ? raw : packed;
-    const alike = fc.asyncProperty(
+    const alike = fc.property(
       fc.array(fc.oneof({ weight: 3, arbitrary: write }, forget, deleteSeries)),
       async (calls) => {
         await redis.del('none', ...(await redis.keys(`${prefix}:*`)));

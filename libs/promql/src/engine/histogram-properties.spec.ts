@@ -1,5 +1,5 @@
 /** The result of a query depends neither on the kernels nor on how a source lays out its buckets. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { listFields } from '../../conformance/histogram-notation.ts';
@@ -84,7 +84,7 @@ async function run(text: string, histories: readonly History[], layout: Layout, 
 
 function checkEquivalence(layout: Layout, usesKernels: boolean): Promise<void> {
   return fc.assert(
-    fc.asyncProperty(query, fc.array(history, { minLength: 1, maxLength: 4 }), async (text, histories) => {
+    fc.property(query, fc.array(history, { minLength: 1, maxLength: 4 }), async (text, histories) => {
       const found = await run(text, histories, layout, usesKernels);
       expect(found).toStrictEqual(await run(text, histories, shared, false));
     }),

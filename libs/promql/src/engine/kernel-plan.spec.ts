@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RANGE_FUNCTIONS } from '@ringwatch/top-k';
 import { expect, test } from 'vitest';
 import { seedCount } from '../../../../tools/services/seeds.mjs';
@@ -51,7 +51,7 @@ test('the kernels equal the TypeScript functions and aggregations bit for bit', 
     );
   const series = fc.array(samples, { minLength: 1, maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(query, series, fc.integer({ min: 10_000, max: 90_000 }), async (text, all, stepMs) => {
+    fc.property(query, series, fc.integer({ min: 10_000, max: 90_000 }), async (text, all, stepMs) => {
       const source = new MemorySource();
       all.forEach((one, i) => source.add({ __name__: 'x', i: `${i}`, g: `${i % 2}` }, one));
       const [found, expected] = await evaluateBothWays(text, {

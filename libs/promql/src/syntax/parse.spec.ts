@@ -1,5 +1,5 @@
 import { Fault } from '@ringwatch/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
 import {
@@ -132,7 +132,7 @@ describe('fuzzing', () => {
 
   /** Any text gives a `ParseError` or a tree, and the formatted tree evaluates to the same result. */
   function fuzz(parseText: typeof parse, formatTree: typeof format, numRuns: number): Promise<void> {
-    const property = fc.asyncProperty(mutated, async (text) => {
+    const property = fc.property(mutated, async (text) => {
       let tree: Expression;
       try {
         tree = parseText(text);
@@ -146,7 +146,8 @@ describe('fuzzing', () => {
       seed: Number(process.env['SEED'] ?? 1),
       numRuns,
       endOnFailure: true,
-      includeErrorInReport: true,
+      noDefaultPlugins: true,
+      plugins: [fc.defaultReporter({ includeErrorInReport: true })],
     });
   }
 

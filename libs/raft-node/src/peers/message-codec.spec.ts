@@ -1,6 +1,6 @@
 import { Fault } from '@ringwatch/kernel';
 import { newMessage, type Message, type MessageType } from '@ringwatch/raft';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { ByteWriter } from '../byte-writer.ts';
@@ -81,16 +81,16 @@ const message: fc.Arbitrary<Message> = fc.record({
 const batch: fc.Arbitrary<GroupMessage[]> = fc.array(fc.record({ group: whole, message }), { maxLength: 4 });
 
 describe('message codec', () => {
-  test('round-trips every message', () => {
-    fc.assert(
+  test('round-trips every message', async () => {
+    await fc.assert(
       fc.property(batch, (messages) => {
         expect(plain(decodeMessages(encode(messages), FROM, TO))).toEqual(plain(messages));
       }),
     );
   });
 
-  test('decodes truncated input to complete messages or a fault', () => {
-    fc.assert(
+  test('decodes truncated input to complete messages or a fault', async () => {
+    await fc.assert(
       fc.property(batch, (messages) => {
         const encoded = encode(messages);
         for (let length = 0; length < encoded.length; length++) {
@@ -104,9 +104,9 @@ describe('message codec', () => {
     );
   });
 
-  test('decodes input with flipped bits to well-formed messages or a fault', () => {
+  test('decodes input with flipped bits to well-formed messages or a fault', async () => {
     const flips = fc.array(fc.nat(), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(batch, flips, (messages, positions) => {
         const altered = encode(messages);
         fc.pre(altered.length > 0);
@@ -120,8 +120,8 @@ describe('message codec', () => {
     );
   });
 
-  test('decodes random bytes to well-formed messages or a fault', () => {
-    fc.assert(
+  test('decodes random bytes to well-formed messages or a fault', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (noise) => {
         expect((decodedOrFault(Buffer.from(noise)) ?? []).filter(isIllFormed)).toEqual([]);
       }),

@@ -1,5 +1,5 @@
 import { Fault } from '@ringwatch/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ByteWriter } from '../byte-writer.ts';
 import {
@@ -31,9 +31,9 @@ const frames = fc.array(frame, { maxLength: 6 });
 const hello: Hello = { lane: 'append', clusterId: 'ålesund', from: 3, to: 2 ** 40 };
 
 describe('peer frames', () => {
-  test('round-trip for any split of the byte stream', () => {
+  test('round-trip for any split of the byte stream', async () => {
     const cuts = fc.array(fc.nat(300), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(frames, cuts, (written, cuts) => {
         const bytes = encode(written);
         const at = [0, ...cuts.filter((cut) => cut <= bytes.length), bytes.length].toSorted((a, b) => a - b);
@@ -43,8 +43,8 @@ describe('peer frames', () => {
     );
   });
 
-  test('with flipped bits decode to other frames or a fault, never another error', () => {
-    fc.assert(
+  test('with flipped bits decode to other frames or a fault, never another error', async () => {
+    await fc.assert(
       fc.property(frames, fc.nat(), (written, position) => {
         const bytes = encode(written);
         fc.pre(bytes.length > 0);

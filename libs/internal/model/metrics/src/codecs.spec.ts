@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { columnsSchemaHash, decodeColumns, encodeColumns } from './columns-codec.ts';
 import { JsonReportDecoder, reportOf } from './json-codec.ts';
@@ -31,8 +31,8 @@ const anyReport: fc.Arbitrary<Report> = fc
 const decoder = (): JsonReportDecoder => new JsonReportDecoder(new SchemaTable(), () => DEFAULT_LIMITS);
 
 describe('reports round-trip through each codec', () => {
-  test('json', () => {
-    fc.assert(
+  test('json', async () => {
+    await fc.assert(
       fc.property(anyReport, (report) => {
         const decoded = decoder().decode(JSON.parse(encodeJsonReport(report).toString()));
         expect(sameReport(decoded, report) && decoded.late === report.late).toBe(true);
@@ -53,8 +53,8 @@ describe('reports round-trip through each codec', () => {
     expect(sameReport(decoded, lacking(1, 3, Number.NaN))).toBe(false);
   });
 
-  test('json output equals JSON.stringify of the plain report, but preserves -0', () => {
-    fc.assert(
+  test('json output equals JSON.stringify of the plain report, but preserves -0', async () => {
+    await fc.assert(
       fc.property(anyReport, (report) => {
         const text = encodeJsonReport(report).toString();
         expect(JSON.stringify(JSON.parse(text))).toBe(JSON.stringify(toPlain(report)));
@@ -66,8 +66,8 @@ describe('reports round-trip through each codec', () => {
     );
   });
 
-  test('columns', () => {
-    fc.assert(
+  test('columns', async () => {
+    await fc.assert(
       fc.property(anyReport, (report) => {
         const bytes = encodeColumns(report);
         expect(columnsSchemaHash(bytes)).toBe(report.schema.hash);
@@ -77,8 +77,8 @@ describe('reports round-trip through each codec', () => {
     );
   });
 
-  test('wire', () => {
-    fc.assert(
+  test('wire', async () => {
+    await fc.assert(
       fc.property(fc.array(anyReport, { maxLength: 5 }), (reports) => {
         const wire = toWire(reports);
         const schemas = resolveSchemas(wire.schemas, new SchemaTable(), DEFAULT_LIMITS);

@@ -33,8 +33,8 @@ describe('a counter', () => {
   });
 });
 
-test('an increase is never negative and never exceeds the reading', () => {
-  fc.assert(
+test('an increase is never negative and never exceeds the reading', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.double({ min: 0, max: 1e15, noNaN: true }), { minLength: 2 }), (readings) => {
       for (const [i, increase] of increasesOf(readings).entries()) {
         expect(increase).toBeGreaterThanOrEqual(0);

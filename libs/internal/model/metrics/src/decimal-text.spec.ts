@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { NUMBER_BYTES_MAX, writeNumber } from './decimal-text.ts';
@@ -12,9 +12,9 @@ const anyDecimal = fc
   .tuple(fc.maxSafeInteger(), fc.integer({ min: 0, max: 20 }))
   .map(([digits, decimals]) => digits / 10 ** decimals);
 
-test('a number is formatted exactly like String(value)', () => {
+test('a number is formatted exactly like String(value)', async () => {
   const any = fc.oneof(fc.double(), anyDecimal, fc.integer(), fc.maxSafeInteger());
-  fc.assert(
+  await fc.assert(
     fc.property(any, (value) => {
       expect(textOf(value)).toBe(Object.is(value, -0) ? '-0' : String(value));
     }),

@@ -38,18 +38,18 @@ describe('rounding to significant digits', () => {
     expect(roundToDigits(given, kept)).toBe(rounded);
   });
 
-  test('matches toPrecision, except that it keeps the integer part', () => {
+  test('matches toPrecision, except that it keeps the integer part', async () => {
     const isExpected = fc.property(value, digits, (given, kept) => {
       expect(roundToDigits(given, kept)).toBe(expected(given, kept));
     });
-    fc.assert(isExpected, { numRuns: caseCount(20_000) });
+    await fc.assert(isExpected, { numRuns: caseCount(20_000) });
   });
 
-  test('is idempotent', () => {
+  test('is idempotent', async () => {
     const isStable = fc.property(value, digits, (given, kept) => {
       const once = roundToDigits(given, kept);
       expect(roundToDigits(once, kept)).toBe(once);
     });
-    fc.assert(isStable, { numRuns: caseCount(20_000) });
+    await fc.assert(isStable, { numRuns: caseCount(20_000) });
   });
 });

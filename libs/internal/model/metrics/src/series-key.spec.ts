@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { Fault } from '@ringwatch/kernel';
@@ -118,8 +118,8 @@ describe('series key', () => {
     expect(() => parseSeriesKey(`a{${'b'.repeat(10_000)}`)).toThrow(/^.{1,300}$/);
   });
 
-  test('round-trips any names and label values, in canonical form', () => {
-    fc.assert(
+  test('round-trips any names and label values, in canonical form', async () => {
+    await fc.assert(
       fc.property(anySeries, ({ name, labels }) => {
         const key = formatSeriesKey(name, labels);
         const present = Object.fromEntries(Object.entries(labels).filter(([, value]) => value !== ''));
@@ -134,15 +134,15 @@ describe('series key', () => {
     );
   });
 
-  test('is equal for two series exactly when name and labels are', () => {
+  test('is equal for two series exactly when name and labels are', async () => {
     const nearby = fc.record({
       name: fc.constantFrom('a', 'a.b', 'a"', '"a"', 'a{', 'b'),
       labels: fc.dictionary(fc.constantFrom('b', 'b.c', '"'), fc.constantFrom('', 'b', '"', '\\', '\n', 'n')),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(nearby, nearby, (a, b) => {
         const said = ({ name, labels }: typeof a): string =>
-          JSON.stringify([name, ...['b', 'b.c', '"'].map((label) => labels[label] ?? '')]);
+          JSON.stringify([name, ...(['b', 'b.c', '"'] as const).map((label) => labels[label] ?? '')]);
         expect(formatSeriesKey(a.name, a.labels) === formatSeriesKey(b.name, b.labels)).toBe(
           said(a) === said(b),
         );
@@ -151,12 +151,12 @@ describe('series key', () => {
     );
   });
 
-  test('is either rejected or canonical after one pass, for any text', () => {
+  test('is either rejected or canonical after one pass, for any text', async () => {
     const char = fc.oneof(
       fc.constantFrom('a', '1', '.', '"', '\\', '{', '}', '=', ',', ' ', '\n', '\ud800', '="', '"}', '{"'),
       fc.string({ unit: 'binary', maxLength: 1 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: char, maxLength: 24 }), (text) => {
         let canonical: string;
         try {
@@ -172,11 +172,11 @@ describe('series key', () => {
     );
   });
 
-  test('any text without braces, controls and lone surrogates is a name', () => {
+  test('any text without braces, controls and lone surrogates is a name', async () => {
     const bare = fc
       .string({ unit: 'grapheme', minLength: 1 })
       .filter((text) => !/[{}\p{Cc}\u2028\u2029]/u.test(text));
-    fc.assert(
+    await fc.assert(
       fc.property(bare, (text) => {
         fc.pre(text !== '__proto__');
         expect(parseSeriesKey(text)).toEqual({ name: text, labels: [] });

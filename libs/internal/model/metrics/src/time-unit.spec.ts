@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { timeUnitFault } from './time-unit.ts';
 
@@ -16,9 +16,9 @@ test.each([
   expect(fault?.detail).toContain(`as ${time < 0 ? -now : now}`);
 });
 
-test('times from 1990 to 2100 are accepted in seconds and detected in every other unit', () => {
+test('times from 1990 to 2100 are accepted in seconds and detected in every other unit', async () => {
   const seconds = fc.double({ min: 631_152_000, max: 4_102_444_800, noNaN: true });
-  fc.assert(
+  await fc.assert(
     fc.property(seconds, (time) => {
       expect(timeUnitFault(time)).toBeUndefined();
       expect(timeUnitFault(time * 1e3)?.detail).toContain('milliseconds');

@@ -1,6 +1,6 @@
 import { Fault } from '@ringwatch/kernel';
 import { canonicalSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
@@ -63,7 +63,7 @@ const sample = fc.tuple(
 function fuzz(
   codec: typeof wire,
   parameters: Pick<fc.Parameters, 'seed' | 'numRuns' | 'endOnFailure'>,
-): void {
+): Promise<void> {
   const property = fc.property(fc.array(sample), fc.nat(), fc.nat(255), (samples, at, byte) => {
     const batch = new SampleBatch();
     for (const [hostId, ...rest] of samples) batch.of(hostId).add(...rest);
@@ -84,11 +84,15 @@ function fuzz(
       if (!(error instanceof Fault) || error.reason !== 'malformed_sample_batch') throw error;
     }
   });
-  fc.assert(property, { ...parameters, includeErrorInReport: true });
+  return fc.assert(property, {
+    ...parameters,
+    noDefaultPlugins: true,
+    plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+  });
 }
 
-test('batches survive a round trip, and corrupt ones yield only canonical keys or a fault', () => {
-  expect(() => fuzz(wire, { numRuns: caseCount(1_000) })).not.toThrow();
+test('batches survive a round trip, and corrupt ones yield only canonical keys or a fault', async () => {
+  await expect(fuzz(wire, { numRuns: caseCount(1_000) })).resolves.toBeUndefined();
 });
 
 test.each([
@@ -97,5 +101,7 @@ test.each([
   ['check-keys.ts', ']+)"', ']*)"', 'key is not canonical'],
 ])('the fuzzer finds a bug in %s at %s', { tags: ['full'] }, async (file, from, to, violation) => {
   const planted = await importWithBug<typeof wire>(new URL('.', import.meta.url), [file, from, to]);
-  expect(() => fuzz(planted, { seed: 1, numRuns: caseCount(20_000), endOnFailure: true })).toThrow(violation);
+  await expect(fuzz(planted, { seed: 1, numRuns: caseCount(20_000), endOnFailure: true })).rejects.toThrow(
+    violation,
+  );
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { pointText } from './point-text.ts';
 
@@ -19,7 +19,7 @@ function wrongPairs(values: readonly number[], timesMs = values.map((_, row) => 
   return expected.flatMap((text, row) => (pairs[row] === text ? [] : [[text, pairs[row]]]));
 }
 
-test('any double has the text that JavaScript gives it', () => {
+test('any double has the text that JavaScript gives it', async () => {
   const value = fc.oneof(
     fc.double(),
     fc.double({ min: 1e-7, max: 2 ** 54, noNaN: true }),
@@ -27,7 +27,7 @@ test('any double has the text that JavaScript gives it', () => {
     // Two shortest decimals are equally close to some of these.
     fc.tuple(fc.maxSafeInteger(), fc.nat(12)).map(([digits, halvings]) => digits / 2 ** halvings),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { maxLength: 400, size: 'max' }), (values) => {
       expect(wrongPairs(values)).toEqual([]);
     }),

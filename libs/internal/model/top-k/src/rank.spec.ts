@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { rank } from './rank.ts';
 
-test('the heap returns the start of a stable sort, with NaN last', () => {
+test('the heap returns the start of a stable sort, with NaN last', async () => {
   const value = fc.oneof(fc.double(), fc.integer({ min: -3, max: 3 }), fc.constantFrom(Number.NaN, -0));
   const values = fc.array(value, { maxLength: 200, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(values, fc.nat(220), fc.constantFrom('top', 'bottom'), (all, k, order) => {
       const sign = order === 'top' ? -1 : 1;
       const sorted = all

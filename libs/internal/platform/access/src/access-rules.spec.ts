@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import {
@@ -86,7 +86,7 @@ test('a client restricted to some configuration families may not configure other
     expect(reads.map((need) => may(right, need))).toEqual([true, true]);
 });
 
-test('only the exact token is accepted', () => {
+test('only the exact token is accepted', async () => {
   const rules = rulesWith();
   const isTaken = (given: string | undefined): boolean => {
     try {
@@ -100,7 +100,7 @@ test('only the exact token is accepted', () => {
     .map(([from, to, text]) => {
       return token.slice(0, from) + text + token.slice(to);
     });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), changed), (given) => isTaken(given) === (given === token)),
     {
       numRuns: caseCount(5_000),
@@ -124,9 +124,9 @@ test('a token is read from a Bearer header or from the Basic password', () => {
     expect(extractToken(header)).toBeUndefined();
 });
 
-test('no Authorization header causes an exception or slow parsing', () => {
+test('no Authorization header causes an exception or slow parsing', async () => {
   const schemes = fc.constantFrom('Bearer ', 'Basic ', 'basic', '');
-  const headers = fc.sample(fc.tuple(schemes, fc.string({ maxLength: 20_000 })), 1_000);
+  const headers = await fc.sample(fc.tuple(schemes, fc.string({ maxLength: 20_000 })), { numRuns: 1_000 });
   const longest = headers.map((parts) => extractToken(parts.join(''))?.length ?? 0);
   expect(Math.max(...longest)).toBeLessThanOrEqual(16_384);
 });

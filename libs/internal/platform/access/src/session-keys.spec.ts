@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import {
@@ -29,13 +29,13 @@ test('a session survives one key rotation, but not two', () => {
   expect(SessionKeys.parse(keysAfter(second)).open(sealed)).toBeUndefined();
 });
 
-test('text that the keys did not seal is rejected', () => {
+test('text that the keys did not seal is rejected', async () => {
   const characters = fc.constantFrom(...sealed.split(''), '.', '=');
   const changed = fc
     .tuple(fc.nat(sealed.length), fc.nat(3), fc.string({ unit: characters, maxLength: 4 }))
     .map(([at, removed, text]) => sealed.slice(0, at) + text + sealed.slice(at + removed));
   const strange = fc.string({ unit: characters, maxLength: 500 }).map((text) => sealed.slice(0, 13) + text);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(changed, strange, fc.string()), (text) => {
       expect(keys.open(text)).toEqual(text === sealed ? session : undefined);
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   SESSION_LIFETIME_MS,
@@ -17,7 +17,7 @@ const entry = (token: number, session: number): SignOut => ({
 const has = (list: SignOuts, { sessionId: id, ...rest }: SignOut): boolean =>
   list.has({ id, generation: 0, ...rest });
 
-test('lists converge in any order of merges, and no sign-out is lost', () => {
+test('lists converge in any order of merges, and no sign-out is lost', async () => {
   const step = fc.record({
     from: fc.nat(2),
     to: fc.nat(2),
@@ -41,7 +41,7 @@ test('lists converge in any order of merges, and no sign-out is lost', () => {
       expect(list.entries.length).toBeLessThanOrEqual(2 * (SIGN_OUTS_PER_TOKEN_MAX + 1));
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('at the total limit, the oldest sessions of all tokens end', () => {

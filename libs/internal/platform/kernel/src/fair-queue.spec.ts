@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FairQueue } from './index.ts';
 
@@ -39,7 +39,7 @@ const jobs = fc.array(
 
 test('every job runs, and the jobs of each client start in order', async () => {
   await fc.assert(
-    fc.asyncProperty(jobs, async (given) => {
+    fc.property(jobs, async (given) => {
       const begun = await orderOf(given);
       for (const client of ['a', 'b', 'c', 'd'])
         expect(begun.filter((one) => one.client === client)).toEqual(
@@ -52,7 +52,7 @@ test('every job runs, and the jobs of each client start in order', async () => {
 
 test('waiting clients receive equal service, to within about one quantum', async () => {
   await fc.assert(
-    fc.asyncProperty(jobs, async (given) => {
+    fc.property(jobs, async (given) => {
       const begun = await orderOf(given);
       const left = new Map<string, number>();
       for (const { client } of given) left.set(client, (left.get(client) ?? 0) + 1);

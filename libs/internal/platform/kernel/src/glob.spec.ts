@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compileGlob } from './index.ts';
 
@@ -18,10 +18,10 @@ test.each([
   expect(compileGlob(pattern)(text)).toBe(matches);
 });
 
-test('matches like the equivalent regular expression, for any pattern and text', () => {
+test('matches like the equivalent regular expression, for any pattern and text', async () => {
   const letters = fc.string({ unit: fc.constantFrom('a', 'b', '*'), maxLength: 12 });
   const texts = fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(letters, texts, (pattern, text) => {
       const reference = new RegExp(`^${pattern.replaceAll('*', '.*')}$`);
       expect(compileGlob(pattern)(text)).toBe(reference.test(text));

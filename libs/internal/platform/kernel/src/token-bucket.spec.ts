@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { TokenBucket } from './token-bucket.ts';
 
-test('in any interval a bucket admits at most its rate, one burst and one request', () => {
+test('in any interval a bucket admits at most its rate, one burst and one request', async () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 500 }), fc.integer({ min: 0, max: 2_000 })));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 10_000 }), steps, (perSecond, takes) => {
       const bucket = new TokenBucket(perSecond, 0);
       let [nowMs, taken] = [0, 0];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { resolveReturnUrl } from './oidc-sign-in.ts';
 
@@ -21,7 +21,7 @@ test.each([
   expect(resolveReturnUrl(ROOT, path)).toBe(ROOT);
 });
 
-test('no return path leaves the dashboard or breaks the Location header', () => {
+test('no return path leaves the dashboard or breaks the Location header', async () => {
   const piece = fc.oneof(
     fc.constantFrom('/', '\\', '..', '%2e', '@', ':', '\r\n', '\t', '#', '?'),
     fc.string({ unit: 'grapheme' }),
@@ -31,5 +31,5 @@ test('no return path leaves the dashboard or breaks the Location header', () => 
       /^https:\/\/ops\.example\/ringwatch\/[!-~]*$/,
     );
   });
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 });

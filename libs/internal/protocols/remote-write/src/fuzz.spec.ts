@@ -3,7 +3,7 @@ import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { canonicalSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 import { hostOfSeries } from '@ringwatch/samples';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
@@ -73,7 +73,7 @@ function outcomeOf(decoder: WriteDecoder, body: Buffer, version: 1 | 2): Row[] |
 function fuzz(
   Decoder: typeof WriteDecoder,
   parameters: Pick<fc.Parameters, 'seed' | 'numRuns' | 'endOnFailure'>,
-): void {
+): Promise<void> {
   const clock = new FakeClock();
   const [decoder, other] = [new Decoder(clock), new Decoder(clock)];
   const property = fc.property(request, edits, ([version, all], changes) => {
@@ -91,11 +91,15 @@ function fuzz(
         expect([hostId, key]).toEqual([hostOfKey(key), canonicalSeriesKey(key)]);
     }
   });
-  fc.assert(property, { ...parameters, includeErrorInReport: true });
+  return fc.assert(property, {
+    ...parameters,
+    noDefaultPlugins: true,
+    plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+  });
 }
 
-test('valid requests match the model, and corrupt ones yield only canonical keys or a fault', () => {
-  expect(() => fuzz(WriteDecoder, { numRuns: caseCount(1_000) })).not.toThrow();
+test('valid requests match the model, and corrupt ones yield only canonical keys or a fault', async () => {
+  await expect(fuzz(WriteDecoder, { numRuns: caseCount(1_000) })).resolves.toBeUndefined();
 });
 
 test.each([
@@ -113,5 +117,5 @@ test.each([
     to,
   ]);
   const parameters = { seed: 1, numRuns: caseCount(5_000), endOnFailure: true };
-  expect(() => fuzz(planted.WriteDecoder, parameters)).toThrow(violation);
+  await expect(fuzz(planted.WriteDecoder, parameters)).rejects.toThrow(violation);
 });

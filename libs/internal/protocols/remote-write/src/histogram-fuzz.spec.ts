@@ -2,7 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { joinParts, listHistograms, parsePartKey, type SampleRequest } from '@ringwatch/samples';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
@@ -110,7 +110,7 @@ function floatsOf(decode: () => SampleRequest): unknown {
 function fuzz(
   Decoder: typeof WriteDecoder,
   parameters: Pick<fc.Parameters, 'seed' | 'numRuns' | 'endOnFailure'>,
-): void {
+): Promise<void> {
   const decoder = new Decoder(new FakeClock());
   const property = fc.property(request, edits, ([version, all], changes) => {
     const series = all.map((histograms, i) => ({
@@ -128,11 +128,15 @@ function fuzz(
     const withHistograms = floatsOf(() => decoder.decode(body, version, LIMITS));
     expect(withHistograms, 'wrong floats').toEqual(floatsOf(() => decoder.decode(body, version)));
   });
-  fc.assert(property, { ...parameters, includeErrorInReport: true });
+  return fc.assert(property, {
+    ...parameters,
+    noDefaultPlugins: true,
+    plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+  });
 }
 
-test('valid histograms match the model, and corrupt ones are whole or absent, and affect no float', () => {
-  expect(() => fuzz(WriteDecoder, { numRuns: caseCount(1_000) })).not.toThrow();
+test('valid histograms match the model, and corrupt ones are whole or absent, and affect no float', async () => {
+  await expect(fuzz(WriteDecoder, { numRuns: caseCount(1_000) })).resolves.toBeUndefined();
 });
 
 test.each([
@@ -147,5 +151,5 @@ test.each([
     to,
   ]);
   const parameters = { seed: 1, numRuns: caseCount(5_000), endOnFailure: true };
-  expect(() => fuzz(planted.WriteDecoder, parameters)).toThrow(violation);
+  await expect(fuzz(planted.WriteDecoder, parameters)).rejects.toThrow(violation);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Fingerprint } from './fingerprint.ts';
 import { SeriesCache } from './series-cache.ts';
@@ -31,7 +31,7 @@ test.each([
   expect([send(cache, 1_000, 5_000), send(cache, 1_000, 5_000), cache.size]).toEqual([0, 3_000, 3_000]);
 });
 
-test('a sweep drops exactly the series that were not sent since the previous sweep', () => {
+test('a sweep drops exactly the series that were not sent since the previous sweep', async () => {
   const step = fc.tuple(fc.nat(3_000), fc.nat(1_500), fc.boolean());
   const property = fc.property(fc.array(step), (steps) => {
     const cache = new SeriesCache();
@@ -46,7 +46,7 @@ test('a sweep drops exactly the series that were not sent since the previous swe
       expect(cache.size).toBe(known.size);
     }
   });
-  fc.assert(property, { numRuns: 50 });
+  await fc.assert(property, { numRuns: 50 });
 });
 
 test('a fingerprint depends on every byte and on the bounds of each range', () => {

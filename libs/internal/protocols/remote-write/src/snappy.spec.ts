@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { uncompress } from './snappy.ts';
 import { snappy, varint } from './write-requests.suite.ts';
@@ -6,10 +6,10 @@ import { snappy, varint } from './write-requests.suite.ts';
 const MAX = 1 << 20;
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex');
 
-test('the output of another implementation is restored', () => {
+test('the output of another implementation is restored', async () => {
   const run = fc.tuple(fc.uint8Array({ maxLength: 300, size: 'max' }), fc.integer({ min: 1, max: 40 }));
   const scratch = Buffer.alloc(4_096);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(run, { maxLength: 20 }), (runs) => {
       const bytes = Buffer.concat(runs.flatMap(([part, times]) => Array.from({ length: times }, () => part)));
       expect(uncompress(snappy.compress(bytes), MAX, scratch).equals(bytes)).toBe(true);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { SessionKeys } from '@ringwatch/access';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { Sessions } from './sessions.ts';
@@ -83,7 +83,7 @@ test('no Cookie header causes an exception, and a partial cookie opens no sessio
     if (session !== undefined) opened++;
     return session === undefined || (session.tokenId === started.tokenId && whole.test(header));
   };
-  fc.assert(fc.property(headers, isSound), { numRuns: caseCount(1_000) });
+  await fc.assert(fc.property(headers, isSound), { numRuns: caseCount(1_000) });
   expect(opened).toBeGreaterThan(0);
 });
 

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { AccessRules, extractToken, type IssuerRule } from '@ringwatch/access';
 import { toFault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   CompactSign,
   exportJWK,
@@ -242,7 +242,7 @@ test('huge and deeply nested tokens are refused, with one request for keys and b
   const deepHeader = `${withField(header, 'jwk', deep)}.${payload}.${signature}`;
   const before = process.cpuUsage();
   const isRefused = async (text: string): Promise<boolean> => (await reasonOf(text)) === 'token_unknown';
-  await fc.assert(fc.asyncProperty(texts, isRefused), { numRuns: caseCount(150), examples: [[deepHeader]] });
+  await fc.assert(fc.property(texts, isRefused), { numRuns: caseCount(150), examples: [[deepHeader]] });
   const { user, system } = process.cpuUsage(before);
   expect((user + system) / 1_000).toBeLessThan(CPU_MS_MAX);
   expect(asked).toBe(1);
@@ -269,7 +269,7 @@ test('no malformed token causes an exception, is accepted, or takes long', async
   const piece = fc.oneof(part, json, fc.constantFrom(...pieces));
   const texts = fc.tuple(piece, piece, piece).map((three) => three.join('.'));
   await fc.assert(
-    fc.asyncProperty(texts, async (text) => {
+    fc.property(texts, async (text) => {
       expect(await reasonOf(text)).toBe(text === token ? 'ada' : 'token_unknown');
     }),
     { numRuns: caseCount(2_000) },

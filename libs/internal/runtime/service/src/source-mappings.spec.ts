@@ -1,5 +1,5 @@
 import { SourceMap, type SourceMapPayload } from 'node:module';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { importWithBug, type PlantedBug } from '../../../../../tools/services/planted-bug.mjs';
 import { findOrigins } from './source-mappings.ts';
@@ -56,9 +56,8 @@ function agreesWithNode(find: typeof findOrigins) {
   });
 }
 
-test("positions in any order have the origins that Node's SourceMap finds", () => {
-  const result = fc.check(agreesWithNode(findOrigins));
-  expect(fc.defaultReportMessage(result)).toBeUndefined();
+test("positions in any order have the origins that Node's SourceMap finds", async () => {
+  await expect(fc.assert(agreesWithNode(findOrigins))).resolves.toBeUndefined();
 });
 
 test.for(['AA', 'AAAg', 'AA!A', 'AAAé', `AAA${'g'.repeat(8)}A`])(
@@ -85,6 +84,9 @@ test.for(Object.entries(BUGS))('the comparison finds that %s', { tags: ['full'] 
     bug,
     'source-mappings.ts',
   );
-  const { errorInstance } = fc.check(agreesWithNode(planted.findOrigins));
-  expect(String(errorInstance)).toMatch(/the origin|invalid number/);
+  const checked = fc.assert(agreesWithNode(planted.findOrigins));
+  await expect(checked).rejects.toHaveProperty(
+    'cause.message',
+    expect.stringMatching(/the origin|invalid number/),
+  );
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nextStep, type GroupMembers, type MoveStep } from './partition-move.ts';
 
@@ -111,7 +111,7 @@ function after({ voters, learners, leader }: GroupMembers, step: MoveStep): Grou
   }
 }
 
-test('any voter set converges to any other, never with fewer voters than the smaller set', () => {
+test('any voter set converges to any other, never with fewer voters than the smaller set', async () => {
   const set = fc.uniqueArray(fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g'), {
     minLength: 1,
     maxLength: 5,
@@ -130,5 +130,5 @@ test('any voter set converges to any other, never with fewer voters than the sma
     expect([members.voters.toSorted(), members.leader]).toEqual([wanted.toSorted(), wanted[0]]);
     expect(members.learners.toSorted()).toEqual(following.toSorted());
   });
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 });

@@ -1,6 +1,6 @@
 import { Fault } from '@ringwatch/kernel';
 import { Block, encodeBlock, packValues, schemaOf, type Report } from '@ringwatch/metrics';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { carriedEntry, controlEntry, reportsEntry, type ControlBodies, type ControlKind } from './entry.ts';
@@ -150,9 +150,9 @@ function contentOf(state: PartitionState): object {
   return { ...counts, hosts, known, targets, forgotten, deletions };
 }
 
-test('report outcomes match the model across trims, host deletions and clock changes', () => {
+test('report outcomes match the model across trims, host deletions and clock changes', async () => {
   const seen = new Set<number>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyStep, { minLength: 10, maxLength: 60 }), (steps) => {
       const state = new PartitionState(settings);
       const model = new Model();
@@ -168,8 +168,8 @@ test('report outcomes match the model across trims, host deletions and clock cha
   expect([...seen].toSorted((a, b) => a - b)).toEqual([0, 1, 2, 3]);
 });
 
-test('a replica restored from a snapshot written during other entries matches the original', () => {
-  fc.assert(
+test('a replica restored from a snapshot written during other entries matches the original', async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { minLength: 10, maxLength: 60 }), fc.nat(50), (steps, cut) => {
       const state = new PartitionState(settings);
       const reader = new SnapshotReader();

@@ -6,7 +6,7 @@ import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import type { MetricsStore, WriteOptions } from './index.ts';
 import { sameReport, type Report } from '@ringwatch/metrics';
 import { reportOf } from '@ringwatch/metrics/fake';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 
 const HOSTS = ['a', 'b', 'c'];
@@ -120,7 +120,7 @@ export async function checkAgainstModel(
   time: StoreTime = REAL_TIME,
 ): Promise<void> {
   let runs = 0;
-  const alike = fc.asyncProperty(fc.array(anyStep, { maxLength: 25 }), async (steps) => {
+  const alike = fc.property(fc.array(anyStep, { maxLength: 25 }), async (steps) => {
     const prefix = `${run}-${runs++}`;
     const startMs = time.nowMs();
     const model = new Model(time);

@@ -1,5 +1,5 @@
 import { openChunk, packValues, schemaOf, type Report } from '@ringwatch/metrics';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PackedWindow, packReports } from './packed-reports.ts';
 
@@ -20,9 +20,9 @@ function windowOf(stored: readonly Uint8Array[]): PackedWindow {
   );
 }
 
-test('merging the same reports yields the same bytes, however they were split', () => {
+test('merging the same reports yields the same bytes, however they were split', async () => {
   const parts = fc.array(fc.array(fc.nat(39), { minLength: 1 }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(parts, (times) => {
       const all = packReports([...new Set(times.flat())].map(report), 2_000);
       const stored = times.flatMap((part) => packReports([...new Set(part)].map(report), 2_000));

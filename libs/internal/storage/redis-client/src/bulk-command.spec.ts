@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Command } from 'ioredis';
 import { expect, test } from 'vitest';
 import { BulkCommand } from './bulk-command.ts';
@@ -11,8 +11,8 @@ const anyArgument = fc.oneof(
   fc.double(),
 );
 
-test('a command is encoded to the same bytes as in ioredis', () => {
-  fc.assert(
+test('a command is encoded to the same bytes as in ioredis', async () => {
+  await fc.assert(
     fc.property(fc.array(anyArgument, { maxLength: 120, size: 'max' }), (args) => {
       const theirs = Buffer.from(new Command('evalsha', args).toWritable({}));
       expect(new BulkCommand('evalsha', args, null).toWritable().toString('hex')).toBe(

@@ -1,6 +1,6 @@
 import { randomBelow } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { casRegister, type RegisterInput, type RegisterOutput, type RegisterValue } from './cas-register.ts';
 import { checkLinearizability, describeResult } from './check-linearizability.ts';
@@ -34,17 +34,17 @@ function hasOrder<State, Input, Output>(
 }
 
 /** Asserts that the checker agrees with the definition. Returns the count of the rarer result. */
-function rarerOfAgreed<State, Input, Output>(
+async function rarerOfAgreed<State, Input, Output>(
   model: Model<State, Input, Output>,
   histories: fc.Arbitrary<Operation<Input, Output>[]>,
-): number {
+): Promise<number> {
   const found = { linearizable: 0, 'not-linearizable': 0 };
   const property = fc.property(histories, (operations) => {
     const expected = hasOrder(model, model.init, operations) ? 'linearizable' : 'not-linearizable';
     found[expected]++;
     expect(checkLinearizability(model, operations, options).outcome).toBe(expected);
   });
-  fc.assert(property, { numRuns: RUNS });
+  await fc.assert(property, { numRuns: RUNS });
   return Math.min(...Object.values(found));
 }
 
@@ -74,12 +74,12 @@ const registerInput: fc.Arbitrary<RegisterInput> = fc.oneof(
   fc.record({ kind: fc.constant('cas' as const), from: registerValue, to: registerValue }),
 );
 
-test('the checker agrees with brute force on any register history', () => {
+test('the checker agrees with brute force on any register history', async () => {
   const call = registerInput.chain((input): fc.Arbitrary<Call<RegisterInput, RegisterOutput>> => {
     const outputs = { read: fc.option(registerValue), write: fc.constant(null), cas: fc.boolean() };
     return outputs[input.kind].map((output) => ({ input, output }));
   });
-  expect(rarerOfAgreed(casRegister, historiesOf(call))).toBeGreaterThan(RARER_MIN);
+  expect(await rarerOfAgreed(casRegister, historiesOf(call))).toBeGreaterThan(RARER_MIN);
 });
 
 const isFirstWrite = (
@@ -94,20 +94,23 @@ test.each([
   { title: 'distinct, unambiguous values', values: ['a;', 'b;', 'c;', 'd;'], distinct: true },
   { title: 'distinct values that are ambiguous', values: ['a', 'b', 'ab', 'ba', ''], distinct: true },
   { title: 'values that repeat', values: ['a', 'b'], distinct: false },
-])('the checker agrees with brute force on any history of a key with $title', ({ values, distinct }) => {
-  const key = fc.constant('k');
-  const value = fc.constantFrom(...values);
-  // Read values are built from written values; otherwise few histories would be linearizable.
-  const output = fc.option(fc.array(value, { minLength: 1, maxLength: 3 }).map((parts) => parts.join('')));
-  const get = fc.record({ input: fc.record({ kind: fc.constant('get' as const), key }), output });
-  const change = fc.record({
-    input: fc.record({ kind: fc.constantFrom('put' as const, 'append' as const), key, value }),
-    output: fc.constant(null),
-  });
-  const histories = historiesOf<KeyValueInput, KeyValueOutput>(fc.oneof(get, change));
-  const all = distinct ? histories.map((operations) => operations.filter(isFirstWrite)) : histories;
-  expect(rarerOfAgreed(keyValueModel, all)).toBeGreaterThan(RARER_MIN);
-});
+])(
+  'the checker agrees with brute force on any history of a key with $title',
+  async ({ values, distinct }) => {
+    const key = fc.constant('k');
+    const value = fc.constantFrom(...values);
+    // Read values are built from written values; otherwise few histories would be linearizable.
+    const output = fc.option(fc.array(value, { minLength: 1, maxLength: 3 }).map((parts) => parts.join('')));
+    const get = fc.record({ input: fc.record({ kind: fc.constant('get' as const), key }), output });
+    const change = fc.record({
+      input: fc.record({ kind: fc.constantFrom('put' as const, 'append' as const), key, value }),
+      output: fc.constant(null),
+    });
+    const histories = historiesOf<KeyValueInput, KeyValueOutput>(fc.oneof(get, change));
+    const all = distinct ? histories.map((operations) => operations.filter(isFirstWrite)) : histories;
+    expect(await rarerOfAgreed(keyValueModel, all)).toBeGreaterThan(RARER_MIN);
+  },
+);
 
 /** Generates a history of a correct register whose clients abandon some operations. */
 function registerHistory(
@@ -139,10 +142,10 @@ function registerHistory(
   });
 }
 
-test('a correct register is linearizable, whichever operations clients abandon', () => {
+test('a correct register is linearizable, whichever operations clients abandon', async () => {
   const property = fc.property(fc.nat(), fc.constantFrom(0, 0.1, 0.3), (seed, unknownShare) => {
     const result = checkLinearizability(casRegister, registerHistory(seed, unknownShare), options);
     expect(describeResult(result)).toBe('linearizable');
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { appendPanel, placePanels } from './layout.ts';
 import type { Panel } from './schema.ts';
@@ -7,7 +7,7 @@ const PANEL: Panel = { type: 'stat', x: 0, y: 0, w: 12, h: 4 };
 const scopeOf = (length: number) =>
   new Map([['v', { options: Array.from({ length }, (_, i) => ({ value: String(i) })) }]]);
 
-test('panels and their copies never overlap or leave the grid', () => {
+test('panels and their copies never overlap or leave the grid', async () => {
   const size = fc.integer({ min: 1, max: 24 });
   const box = fc.record({
     x: fc.nat(23),
@@ -17,7 +17,7 @@ test('panels and their copies never overlap or leave the grid', () => {
     repeat: fc.constantFrom('v', undefined),
     repeatColumns: size,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(box), (boxes) => {
       const { placed } = placePanels(
         boxes.map((each) => ({ ...PANEL, ...each })),

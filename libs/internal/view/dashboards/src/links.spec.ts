@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seedCount } from '../../../../../tools/services/seeds.mjs';
 import { ALL, expandLink, withMacros, type Link, type LinkContext } from './index.ts';
@@ -61,12 +61,12 @@ test.each(['javascript:alert(1)', ' JaVa\tScript:$job', '\u0001javascript:1', 'd
   },
 );
 
-test('no combination of a template and a value gives another scheme than http or https', () => {
+test('no combination of a template and a value gives another scheme than http or https', async () => {
   const pieces = ['java', 'script', 'javascript:', ':', '/', '\\', '\n', '\t', ' ', '\0', '\uD800', 'data:'];
   const references = ['$v', '${v:raw}', '${__value.raw}', '${__value.text:raw}', '${__url_time_range}'];
   const textOf = (parts: string[]) =>
     fc.array(fc.constantFrom(...parts), { maxLength: 4 }).map((chosen) => chosen.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(textOf([...pieces, ...references]), textOf(pieces), (url, value) => {
       const scope = new Map([['v', { options: options(value) }]]);
       const href = expandLink({ url }, { scope, timeParams: '', value })?.href ?? '/';

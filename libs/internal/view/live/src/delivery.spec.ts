@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import {
@@ -86,7 +86,7 @@ test('deletions may span several frames, and a deleted host may return', () => {
   expect([...reader.newest]).toEqual([['h2400', 2]]);
 });
 
-test('a viewer of any speed converges to the current hosts after any reports and deletions', () => {
+test('a viewer of any speed converges to the current hosts after any reports and deletions', async () => {
   const host = fc.constantFrom('a', 'b', 'c');
   const step = fc.oneof(
     fc.record({ kind: fc.constant('report' as const), host, timestamp: fc.integer({ min: 1, max: 9 }) }),
@@ -94,7 +94,7 @@ test('a viewer of any speed converges to the current hosts after any reports and
     fc.record({ kind: fc.constant('tick' as const), slow: fc.boolean() }),
     fc.record({ kind: fc.constant('begin' as const), slow: fc.boolean() }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const table = new LatestTable();
       const { channel, reader } = begun([]);

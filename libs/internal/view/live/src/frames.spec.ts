@@ -1,5 +1,5 @@
 import { Fault } from '@ringwatch/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   compileFilter,
@@ -59,12 +59,12 @@ describe('client frames', () => {
     expect(reasonOf(() => parseClientFrame(text))).toBe(reason);
   });
 
-  test('any text parses to a frame or throws a coded fault', () => {
+  test('any text parses to a frame or throws a coded fault', async () => {
     const filters = fc.jsonValue().map((hosts) => subscribe({ hosts }));
     const value = fc.oneof(fc.boolean(), fc.nat(), fc.jsonValue());
     const options = fc.record({ samples: value, everyMs: value, from: value }, { requiredKeys: ['samples'] });
     const texts = fc.oneof(fc.string(), fc.json(), filters, options.map(subscribe));
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         expect(reasonOf(() => parseClientFrame(text))).toMatch(/^(accepted|frame_|too_many|pattern_)/);
       }),

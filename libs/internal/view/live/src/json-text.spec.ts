@@ -3,8 +3,8 @@ import * as fc from 'fast-check';
 import { encodeFrame, encodeUpdateBody } from './frame.ts';
 import { jsonText } from './json-text.ts';
 
-test('every JSON value round-trips, including -0', () => {
-  fc.assert(
+test('every JSON value round-trips, including -0', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ stringUnit: 'binary' }), (value) => {
       expect(JSON.parse(jsonText(value))).toStrictEqual(value);
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { LatestTable, type IncomingReport } from './index.ts';
 
@@ -75,9 +75,9 @@ describe('a clock that was ahead', () => {
     expect(table.get('a')?.timestamp).toBe(401);
   });
 
-  test('the newest report is within the tolerance of the present once the clock is corrected', () => {
+  test('the newest report is within the tolerance of the present once the clock is corrected', async () => {
     const offset = fc.integer({ min: -50, max: 300 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(offset, { maxLength: 30 }), (offsets) => {
         const table = new LatestTable();
         let now = 10_000;

@@ -1,5 +1,5 @@
 import { metricName } from '@ringwatch/metrics';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LatestTable, type IncomingReport } from './index.ts';
 
@@ -44,12 +44,12 @@ test('pages are sorted by name and can be filtered by prefix', () => {
   expect(page({ prefix: 'd' })).toEqual([[], undefined]);
 });
 
-test('the index always matches the reports in the table', () => {
+test('the index always matches the reports in the table', async () => {
   const keys = fc.uniqueArray(fc.constantFrom('a', 'a{x="1"}', 'a{x="2"}', 'b', '{"c.d"}'), { maxLength: 4 });
   const name = fc.constantFrom('rack', 'os', '__proto__', 'constructor');
   const labels = fc.option(fc.dictionary(name, fc.constantFrom('1', '2')), { nil: undefined });
   const step = fc.record({ hostId: fc.constantFrom('h1', 'h2', 'h3', 'h4'), keys, labels });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const table = new LatestTable(3);
       for (const [index, { hostId, keys: some, labels: said }] of steps.entries()) {

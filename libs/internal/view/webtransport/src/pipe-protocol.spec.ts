@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeMessage, MessageDecoder, PAYLOAD_BYTES_MAX } from './pipe-protocol.ts';
 
@@ -7,8 +7,8 @@ const message = fc.record(
   { noNullPrototype: true },
 );
 
-test('messages survive any split of the pipe into chunks', () => {
-  fc.assert(
+test('messages survive any split of the pipe into chunks', async () => {
+  await fc.assert(
     fc.property(fc.array(message), fc.array(fc.nat(30)), (messages, sizes) => {
       const bytes = Buffer.concat(
         messages.map(({ type, session, payload }) => encodeMessage(type, session, payload)),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Fault } from '@ringwatch/kernel';
 import { checkSchemaKeys, DEFAULT_LIMITS, formatSeriesKey } from '@ringwatch/metrics';
@@ -47,7 +47,7 @@ function valuesOrNone(parser: Parse, bytes: Buffer): Map<string, number> {
   }
 }
 
-function fuzz(parser: Parse): void {
+function fuzz(parser: Parse): Promise<void> {
   const noise = fc.oneof(fc.uint8Array({ maxLength: 3 }), labelValue);
   const property = fc.property(validFile, fc.nat(), noise, ({ bytes, values }, position, inserted) => {
     expect(parser(bytes), 'wrong values').toEqual(values);
@@ -61,16 +61,17 @@ function fuzz(parser: Parse): void {
     checkSchemaKeys([...parsed.keys()].sort(), DEFAULT_LIMITS);
     expect([...parsed.values()].filter((value) => Math.abs(value) === Infinity)).toEqual([]);
   });
-  fc.assert(property, {
+  return fc.assert(property, {
     seed: SEED,
     numRuns: caseCount(2_000),
     endOnFailure: true,
-    includeErrorInReport: true,
+    noDefaultPlugins: true,
+    plugins: [fc.defaultReporter({ includeErrorInReport: true })],
   });
 }
 
-test('valid files are read exactly, and truncated or corrupt files never yield invalid series', () => {
-  expect(() => fuzz(parse)).not.toThrow();
+test('valid files are read exactly, and truncated or corrupt files never yield invalid series', async () => {
+  await expect(fuzz(parse)).resolves.toBeUndefined();
 });
 
 const rewriting =
@@ -93,8 +94,8 @@ test.each<[string, Parse, string]>([
     (bytes) => (new TextDecoder('utf8', { fatal: true }).decode(bytes), parse(bytes)),
     'not valid for encoding utf-8',
   ],
-])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, (_, parser, violation) => {
-  expect(() => fuzz(parser)).toThrow(violation);
+])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, async (_, parser, violation) => {
+  await expect(fuzz(parser)).rejects.toThrow(violation);
 });
 
 test('a byte order mark, histogram buckets and quoted names are accepted', () => {

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { JobTargets } from './job-targets.ts';
@@ -96,7 +96,7 @@ test('an edited file is refused or yields jobs that run', { timeout: 60_000 }, a
   const file = tempFile('prometheus.yml', '');
   let accepted = 0;
   const inserted = fc.constantFrom('', '0', '(', '[', ': ', '\n', '~', '*a', '-');
-  const property = fc.asyncProperty(fc.nat(valid.length), fc.nat(2), inserted, async (at, removed, text) => {
+  const property = fc.property(fc.nat(valid.length), fc.nat(2), inserted, async (at, removed, text) => {
     writeFileSync(file, valid.slice(0, at) + text + valid.slice(at + removed));
     const { jobs, findings } = await loadPrometheusConfig(file, 'all');
     if (findings.some(({ verdict }) => verdict === 'refused')) return;

@@ -1,5 +1,5 @@
 import { Fault } from '@ringwatch/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import type { Labels } from '../labels.ts';
@@ -74,8 +74,8 @@ function received(bytes: Buffer): Buffer {
   return memory.subarray(3, 3 + bytes.length);
 }
 
-test('reports round-trip through a block', () => {
-  fc.assert(
+test('reports round-trip through a block', async () => {
+  await fc.assert(
     fc.property(fc.array(anyReport, { maxLength: 6 }), (reports) => {
       const back = reportsOf(new Block(received(encodeBlock(reports))));
       expect(back).toHaveLength(reports.length);
@@ -90,9 +90,9 @@ test('reports round-trip through a block', () => {
   );
 });
 
-test('a record passes exactly when its report is valid, and a rejection has the same reason', () => {
+test('a record passes exactly when its report is valid, and a rejection has the same reason', async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyReport, { minLength: 1, maxLength: 6 }), (reports) => {
       const block = new Block(received(encodeBlock(reports)));
       const table = tableOf(block);
@@ -132,10 +132,10 @@ describe('untrusted blocks', () => {
     reportOf('web-1', {}, 3),
   ]);
 
-  test('are either rejected, or every accepted record is the canonical encoding of its report', () => {
+  test('are either rejected, or every accepted record is the canonical encoding of its report', async () => {
     let opened = 0;
     const change = fc.record({ at: fc.nat(block.length - 1), to: fc.nat(255) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), (changes) => {
         const bytes = received(block);
         for (const { at, to } of changes) bytes[at] = to;
@@ -209,9 +209,9 @@ test('every NaN bit pattern means absent and is encoded canonically', () => {
   expect(block.subarray(-16).toString('hex')).toBe('000000000000f87f'.repeat(2));
 });
 
-test('records selected from several blocks form one block with only the schemas that they use', () => {
+test('records selected from several blocks form one block with only the schemas that they use', async () => {
   const sent = fc.array(fc.tuple(anyReport, fc.option(fc.nat(2), { nil: undefined })), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(sent, { maxLength: 4 }), (batches) => {
       const selected = batches.map((batch) => {
         const block = new Block(received(encodeBlock(batch.map(([report]) => report))));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hostIdText } from './host-id-text.ts';
 
@@ -6,9 +6,9 @@ function textOf(id: Uint8Array): string {
   return hostIdText(Buffer.concat([Buffer.from('<'), id, Buffer.from('>')]), 1, 1 + id.length);
 }
 
-test('any bytes decode as Buffer decodes them, both uncached and cached', () => {
+test('any bytes decode as Buffer decodes them, both uncached and cached', async () => {
   const texts = fc.oneof(fc.string({ maxLength: 300, size: 'max' }), fc.string({ unit: 'binary' }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         texts.map((text) => Buffer.from(text)),

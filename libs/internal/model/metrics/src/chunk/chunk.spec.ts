@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { seedCount } from '../../../../../../tools/services/seeds.mjs';
 import type { Labels } from '../labels.ts';
@@ -118,8 +118,8 @@ const anyReports: fc.Arbitrary<Report[]> = fc
   });
 
 describe('a chunk', () => {
-  test('round-trips reports bit for bit', () => {
-    fc.assert(
+  test('round-trips reports bit for bit', async () => {
+    await fc.assert(
       fc.property(anyReports, (reports) => {
         const back = packed(reports);
         expect(back).toHaveLength(reports.length);
@@ -271,7 +271,7 @@ test('the encoding matches docs/internals/formats/chunk.md byte for byte', () =>
   ]);
 });
 
-test('the portable checksum equals the CRC-32 of zlib', () => {
+test('the portable checksum equals the CRC-32 of zlib', async () => {
   const alike = fc.property(fc.uint8Array(), (bytes) => portableCrc32(bytes) === crc32(bytes));
-  expect(fc.check(alike).failed).toBe(false);
+  await expect(fc.assert(alike)).resolves.toBeUndefined();
 });

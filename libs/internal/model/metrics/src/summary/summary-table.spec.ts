@@ -1,5 +1,5 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount, seedCount } from '../../../../../../tools/services/seeds.mjs';
 import { madeUpReports } from '../fake.ts';
@@ -47,8 +47,8 @@ const hosts = fc.array(fc.array(fc.tuple(value, value), { minLength: 1, maxLengt
   maxLength: 20,
 });
 
-test('summaries round-trip through a table bit for bit', () => {
-  fc.assert(
+test('summaries round-trip through a table bit for bit', async () => {
+  await fc.assert(
     fc.property(hosts, (rows) => {
       const summaries = summariesOf(rows);
       const { head, body } = encodeTable(summaries);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { madeUpReports } from '../fake.ts';
 import { schemaOf } from '../schema.ts';
@@ -54,7 +54,7 @@ test('a window has separate tables per schema, each with at most 512 hosts', () 
   for (const { hostId, summary: wanted } of [other, ...hosts]) expect(byName.get(hostId)).toEqual(wanted);
 });
 
-test('decoding with another directory as a hint gives the same result and shares equal host lists', () => {
+test('decoding with another directory as a hint gives the same result and shares equal host lists', async () => {
   const summaries = [summary(1, ['a']), summary(2, ['a', 'b'])];
   const hosts = fc.subarray(['a', 'aa', 'ab', 'b', 'c', 'cc']);
   const directoryOf = (hostIds: readonly string[]): Buffer => {
@@ -64,7 +64,7 @@ test('decoding with another directory as a hint gives the same result and shares
     }));
     return encodeWindow(summarised, HEAD, 1).directory;
   };
-  fc.assert(
+  await fc.assert(
     fc.property(hosts, hosts, (some, others) => {
       const [bytes, like] = [directoryOf(some), decodeDirectory(directoryOf(others))];
       expect(decodeDirectory(bytes, like)).toEqual(decodeDirectory(bytes));

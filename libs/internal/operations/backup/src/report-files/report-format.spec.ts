@@ -11,7 +11,7 @@ import {
   type PlainReport,
   type Report,
 } from '@ringwatch/metrics';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatOf } from './select-format.ts';
 
@@ -66,7 +66,7 @@ const anyReport: fc.Arbitrary<Report> = fc
   })
   .map(({ metrics, ...report }) => {
     const schema = schemaOf(Object.keys(metrics));
-    const values = packValues(schema.keys.map((name) => metrics[name] as number));
+    const values = packValues(schema.keys.map((name) => metrics[name as keyof typeof metrics]));
     return { ...report, schema, values, late: false };
   });
 const reportsArbitrary = fc.uniqueArray(anyReport, {
@@ -77,7 +77,7 @@ const reportsArbitrary = fc.uniqueArray(anyReport, {
 test('ndjson keeps reports as they are', async () => {
   const file = join(folder, 'all.ndjson');
   await fc.assert(
-    fc.asyncProperty(reportsArbitrary, async (reports) => {
+    fc.property(reportsArbitrary, async (reports) => {
       await write(file, reports);
       const again = await read(file);
       expect(again.length).toBe(reports.length);
@@ -89,7 +89,7 @@ test('ndjson keeps reports as they are', async () => {
 test.each(['csv', 'parquet'])('%s keeps every value with its host, time and series', async (format) => {
   const file = join(folder, `all.${format}`);
   await fc.assert(
-    fc.asyncProperty(reportsArbitrary, async (reports) => {
+    fc.property(reportsArbitrary, async (reports) => {
       await write(file, reports);
       const hasValues = ({ values }: Report): boolean =>
         Array.from({ length: values.length / 8 }, (_, i) => values.readDoubleLE(i * 8)).some(

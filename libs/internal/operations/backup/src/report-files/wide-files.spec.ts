@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { PlainReport } from '@ringwatch/metrics';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { readReports } from './select-format.ts';
 import type { ReadOptions } from './text-file.ts';
@@ -112,7 +112,7 @@ test.each([
 test('any table gives the result of its file with a row per value', async () => {
   const cell = fc.option(fc.double({ noNaN: true, noDefaultInfinity: true }).map(String), { nil: '' });
   const tables = fc.array(fc.tuple(cell, cell, cell), { maxLength: 8 });
-  const property = fc.asyncProperty(tables, fc.constantFrom(',', '\t', '|'), async (table, delimiter) => {
+  const property = fc.property(tables, fc.constantFrom(',', '\t', '|'), async (table, delimiter) => {
     const wide = [['time', 'm0', 'm1', 'm2'], ...table.map((cells, row) => [T + row, ...cells])];
     const long = table.flatMap((cells, row) => cells.map((value, i) => ['h', T + row, `m${i}`, value]));
     const toText = (rows: unknown[][]): string => rows.map((cells) => cells.join(delimiter)).join('\n');

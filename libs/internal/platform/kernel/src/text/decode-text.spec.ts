@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { BOM_BYTES_MAX, createDecoder, decodeText } from './decode-text.ts';
 
@@ -20,14 +20,17 @@ function decodeInChunks(bytes: Buffer, size: number): string {
   return text + decode();
 }
 
-test.each(Object.entries(ENCODERS))('%s decodes to the same text in chunks of any size', (_, encode) => {
-  fc.assert(
-    fc.property(anyText, chunkSize, (text, size) => {
-      expect(decodeText(encode(text), { source })).toBe(text);
-      expect(decodeInChunks(encode(text), size)).toBe(text);
-    }),
-  );
-});
+test.each(Object.entries(ENCODERS))(
+  '%s decodes to the same text in chunks of any size',
+  async (_, encode) => {
+    await fc.assert(
+      fc.property(anyText, chunkSize, (text, size) => {
+        expect(decodeText(encode(text), { source })).toBe(text);
+        expect(decodeInChunks(encode(text), size)).toBe(text);
+      }),
+    );
+  },
+);
 
 test('a named encoding is used unless the input has a BOM', () => {
   const options = { source, encoding: 'windows-1252' };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { Fault } from '../fault.ts';
@@ -110,16 +110,17 @@ describe('fuzzing against JSON.parse', () => {
   }
 
   /** Returns whether the predicate was false for some text. An exception is not a refutation. */
-  function isRefuted(property: fc.IProperty<[string]>): boolean {
-    const { failed, errorInstance } = fc.check(property, RUNS);
-    if (failed) expect(String(errorInstance)).toContain('Property failed by returning false');
-    return failed;
+  async function isRefuted(property: fc.Property<[string]>): Promise<boolean> {
+    const failure = await fc.assert(property, RUNS).catch((error: Error) => error);
+    if (failure === undefined) return false;
+    expect(String(failure.cause)).toContain('Property failed by returning false');
+    return true;
   }
 
-  const syntaxFails = (scan: typeof findSyntaxError): boolean =>
+  const syntaxFails = (scan: typeof findSyntaxError): Promise<boolean> =>
     isRefuted(fc.property(mutatedText, (text) => (scan(text) === undefined) === isJson(text)));
 
-  const limitsFail = (scan: typeof findExceededLimit): boolean =>
+  const limitsFail = (scan: typeof findExceededLimit): Promise<boolean> =>
     isRefuted(
       fc.property(validText, (text) => {
         const exact = measure(JSON.parse(text));
@@ -129,20 +130,29 @@ describe('fuzzing against JSON.parse', () => {
       }),
     );
 
-  test(`the syntax scanner accepts exactly the valid texts (seed ${RUNS.seed})`, { timeout: 60_000 }, () => {
-    expect(syntaxFails(findSyntaxError)).toBe(false);
+  test(
+    `the syntax scanner accepts exactly the valid texts (seed ${RUNS.seed})`,
+    { timeout: 60_000 },
+    async () => {
+      expect(await syntaxFails(findSyntaxError)).toBe(false);
+    },
+  );
+
+  test(`the limit scanner counts exactly (seed ${RUNS.seed})`, { timeout: 60_000 }, async () => {
+    expect(await limitsFail(findExceededLimit)).toBe(false);
   });
 
-  test(`the limit scanner counts exactly (seed ${RUNS.seed})`, { timeout: 60_000 }, () => {
-    expect(limitsFail(findExceededLimit)).toBe(false);
-  });
-
-  test('the fuzzers find planted bugs', { tags: ['full'], timeout: 60_000 }, () => {
+  test('the fuzzers find planted bugs', { tags: ['full'], timeout: 60_000 }, async () => {
     const allowsTrailingComma = (text: string) => findSyntaxError(text.replace(/,\s*\]/, ']'));
     const allowsFormFeed = (text: string) => findSyntaxError(text.replaceAll('\f', ' '));
-    expect([allowsTrailingComma, allowsFormFeed].map(syntaxFails)).toEqual([true, true]);
+    expect(await syntaxFails(allowsTrailingComma)).toBe(true);
+    expect(await syntaxFails(allowsFormFeed)).toBe(true);
     // The first bug ignores escapes. The second misreads a string that ends in a backslash.
-    expect(limitsFail((text, limits) => findExceededLimit(text.replaceAll('\\', '/'), limits))).toBe(true);
-    expect(limitsFail((text, limits) => findExceededLimit(text.replaceAll('\\"', '\\/'), limits))).toBe(true);
+    expect(await limitsFail((text, limits) => findExceededLimit(text.replaceAll('\\', '/'), limits))).toBe(
+      true,
+    );
+    expect(await limitsFail((text, limits) => findExceededLimit(text.replaceAll('\\"', '\\/'), limits))).toBe(
+      true,
+    );
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Ledger } from './ledger.ts';
 
@@ -18,8 +18,8 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ kind: fc.constant('drop' as const), count: fc.nat(4) }),
 );
 
-test('the ledger matches a plain list, even when time goes back', () => {
-  fc.assert(
+test('the ledger matches a plain list, even when time goes back', async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 200 }), fc.nat(40), fc.nat(60), (steps, bytes, timeMs) => {
       const ledger = new Ledger();
       let list: { index: number; timeMs: number; bytes: number }[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { refreshRange, type LoadedRange, type RangeRequest } from './range-refresh.ts';
@@ -26,8 +26,8 @@ function respond({ expr, start, end }: RangeRequest, now: number, isPartial = fa
 
 function checkModel(refresh: typeof refreshRange) {
   const events = fc.array(fc.record({ steps: fc.integer({ min: -2, max: 30 }), isPartial: fc.boolean() }));
-  return fc.check(
-    fc.asyncProperty(fc.constantFrom('x', 'x @ end()'), events, async (expr, refreshes) => {
+  return fc.assert(
+    fc.property(fc.constantFrom('x', 'x @ end()'), events, async (expr, refreshes) => {
       let end = 9_000;
       let loaded: LoadedRange | undefined;
       for (const { steps, isPartial } of refreshes) {
@@ -42,7 +42,7 @@ function checkModel(refresh: typeof refreshRange) {
 }
 
 test('a refreshed result equals the result for the whole range', async () => {
-  expect((await checkModel(refreshRange)).counterexample).toBeNull();
+  await expect(checkModel(refreshRange)).resolves.toBeUndefined();
 });
 
 test.each([
@@ -56,8 +56,10 @@ test.each([
     from,
     to,
   ]);
-  const { errorInstance } = await checkModel(buggy.refreshRange);
-  expect(String(errorInstance)).toContain('wrong series');
+  await expect(checkModel(buggy.refreshRange)).rejects.toHaveProperty(
+    'cause.message',
+    expect.stringContaining('wrong series'),
+  );
 });
 
 test('a refresh requests the new steps and the last minute, and everything after 15 minutes', async () => {

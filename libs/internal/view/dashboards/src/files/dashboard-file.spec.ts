@@ -1,5 +1,5 @@
 import { Fault } from '@ringwatch/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { seedCount } from '../../../../../../tools/services/seeds.mjs';
@@ -73,7 +73,7 @@ test.each([
   ['classic', SAMPLE],
   ['V2', SAMPLE_V2],
   ['manifest', LIST],
-])('a %s file with values of any type imports or is refused', (_, sample) => {
+])('a %s file with values of any type imports or is refused', async (_, sample) => {
   const text = JSON.stringify(sample);
   const position = fc.nat(text.replaceAll(/"(\\.|[^"\\])*"/g, '').split(/[,[{]/).length).map(String);
   const replacement = fc.oneof(
@@ -85,10 +85,10 @@ test.each([
     const changed: unknown = JSON.parse(text, (_, value) => (++at in changes ? changes[at] : value));
     checkImportsOrRefuses(JSON.stringify(changed));
   });
-  expect(() => fc.assert(property, RUNS)).not.toThrow();
+  await expect(fc.assert(property, RUNS)).resolves.toBeUndefined();
 });
 
-test('edited YAML imports or is refused', () => {
+test('edited YAML imports or is refused', async () => {
   const map = configMap({ 'a.json': '{\n  "panels": []\n}' });
   const text = `${stringify({ kind: 'List', items: [map, map] })}---\ntitle: A\npanels: [{type: text}]\n`;
   const insertion = fc.constantFrom(
@@ -116,5 +116,5 @@ test('edited YAML imports or is refused', () => {
       list.reduce((edited, [at, cut, added]) => edited.slice(0, at) + added + edited.slice(at + cut), text),
     );
   });
-  expect(() => fc.assert(property, RUNS)).not.toThrow();
+  await expect(fc.assert(property, RUNS)).resolves.toBeUndefined();
 });

@@ -1,6 +1,6 @@
 /** Each test converts Grafana JSON, and checks what the panel would show. */
 import { Fault } from '@ringwatch/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seedCount } from '../../../../../../tools/services/seeds.mjs';
 import { appearanceOf, framesOf, keyOfTitle, readingsOf, styleFrames, transformFrames } from '../index.ts';
@@ -269,7 +269,7 @@ test('a converted document and an API response read the same, and other files na
   expect(new Set(['概览', '节点', 'Café / API'].map(keyOfTitle)).size).toBe(3);
 });
 
-test('a file with values of any type imports or is refused, and never crashes the converter', () => {
+test('a file with values of any type imports or is refused, and never crashes the converter', async () => {
   const source = {
     ...OLD,
     panels: [
@@ -285,7 +285,7 @@ test('a file with values of any type imports or is refused, and never crashes th
     fc.jsonValue({ maxDepth: 2 }),
     fc.constantFrom('constructor', '/(/', 1e308, -1),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(fc.nat(140).map(String), replacement, { maxKeys: 4 }), (changes) => {
       let position = 0;
       const changed = JSON.parse(JSON.stringify(source), (_, value) =>

@@ -1,7 +1,7 @@
 /** Compares reducers, transformations and automatic intervals with Grafana's own library. */
 import { createRequire } from 'node:module';
 import type { DataFrame, DataTransformerInfo } from '@grafana/data';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import type { Frame } from '../data/frame.ts';
@@ -25,7 +25,7 @@ const COMPARABLE: Record<string, (cells: Cells) => Cells> = {
   delta: (cells) => [0, ...numbersOf(cells).sort((a, b) => a - b)],
 };
 
-test.each(CALCULATIONS)('the calculation $id has the same title and value', ({ id, name }) => {
+test.each(CALCULATIONS)('the calculation $id has the same title and value', async ({ id, name }) => {
   expect(convertCalculation(id).name).toBe(name);
   const cell = fc.oneof(fc.nat(9), fc.nat(1_000), fc.constantFrom(null, Number.NaN));
   const property = fc.property(fc.array(cell, { minLength: 1 }), (cells) => {
@@ -34,10 +34,10 @@ test.each(CALCULATIONS)('the calculation $id has the same title and value', ({ i
     const expected: unknown = grafana.reduceField({ field, reducers: [id] })[id];
     expect(reduceCells(values, findReducer(id)!)).toBe(expected);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test('an automatic interval has the same length', () => {
+test('an automatic interval has the same length', async () => {
   const property = fc.property(
     fc.integer({ min: 50, max: 260 }),
     fc.integer({ min: 1, max: 100 }),
@@ -48,7 +48,7 @@ test('an automatic interval has the same length', () => {
       expect(secondsOf(autoInterval({ steps, min: '1s' }, seconds))).toBe(intervalMs / 1_000);
     },
   );
-  fc.assert(property, { numRuns: caseCount(1_000) });
+  await fc.assert(property, { numRuns: caseCount(1_000) });
 });
 
 type Steps = Record<string, object>;
@@ -179,7 +179,7 @@ const ON_SERIES: Steps[] = [
 test.each([
   ...ON_TABLES.map((steps) => ['table', JSON.stringify(steps), steps] as const),
   ...ON_SERIES.map((steps) => ['time_series', JSON.stringify(steps), steps] as const),
-])('queries of the format %s give the same frames after %s', (format, _, steps) => {
+])('queries of the format %s give the same frames after %s', async (format, _, steps) => {
   const targets = ['A', 'B'].map((id) => ({ expr: 'm', format, legendFormat: `${id} {{pod}}` }));
   const transformations = Object.entries(steps).map(([id, options]) => ({ id, options }));
   const panel = importJson({ panels: [{ type: 'table', targets, transformations }] }).dashboard.rows[0]!
@@ -204,5 +204,5 @@ test.each([
     const expected = describeFrames(transformInGrafana(frames, steps), 'sortBy' in steps);
     expect(describeFrames(transformFrames(frames, panel.transforms), 'sortBy' in steps)).toEqual(expected);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

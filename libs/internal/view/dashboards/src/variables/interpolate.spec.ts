@@ -1,5 +1,5 @@
 import { compileMatcher, parse, selectorsOf } from '@ringwatch/promql';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
@@ -38,11 +38,11 @@ function checkEscaping(interpolate: typeof interpolateQuery) {
         );
     },
   );
-  return fc.check(property, { numRuns: caseCount(1_000) });
+  return fc.assert(property, { numRuns: caseCount(1_000) });
 }
 
-test('a matcher selects exactly the values of its variable', () => {
-  expect(checkEscaping(interpolateQuery).counterexample).toBeNull();
+test('a matcher selects exactly the values of its variable', async () => {
+  await expect(checkEscaping(interpolateQuery)).resolves.toBeUndefined();
 });
 
 test.each([
@@ -55,7 +55,10 @@ test.each([
     from,
     to,
   ]);
-  expect(String(checkEscaping(buggy.interpolateQuery).errorInstance)).toMatch(violation);
+  await expect(checkEscaping(buggy.interpolateQuery)).rejects.toHaveProperty(
+    'cause.message',
+    expect.stringMatching(violation),
+  );
 });
 
 test('outside a string, only the document may insert PromQL', () => {

@@ -1,17 +1,17 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PieceBuffer } from './piece-buffer.ts';
 
 const PIECE_BYTES = 256 * 1024;
 
-test('buffers that are written in turns keep their own content, in bounded pieces', () => {
+test('buffers that are written in turns keep their own content, in bounded pieces', async () => {
   const write = fc.record({
     buffer: fc.nat(1),
     isText: fc.boolean(),
     unit: fc.constantFrom('a', 'é', '€', '😀'),
     count: fc.oneof(fc.nat(5), fc.nat(150_000)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(write, { maxLength: 8 }), (writes) => {
       const sizes = [0, 0];
       const texts = ['', ''];
