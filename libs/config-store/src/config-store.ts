@@ -42,7 +42,7 @@ export interface ConfigStoreOptions {
   readonly clock?: Clock;
   readonly random?: Random;
   readonly logger?: Logger;
-  /** If absent, only the schema is checked, and the fields of cluster version 7 are refused. */
+  /** If absent, only the schema is checked. */
   readonly alertRules?: AlertRuleChecks | undefined;
   /** Throws a `Fault` for an invalid dashboard. If absent, only its title, tags and size are checked. */
   readonly checkDashboard?: ((value: unknown) => unknown) | undefined;

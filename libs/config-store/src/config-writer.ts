@@ -9,7 +9,6 @@
  * 5. A route must name an existing storage cluster. Deleting that cluster later is not prevented; brokers
  * then report that its reports are waiting.
  * 6. A query route must name an existing query storage, and a storage that a route uses cannot be deleted.
- * 7. A document gets fields of cluster version 7 only once the cluster is known to have that version.
  */
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -68,7 +67,7 @@ export interface ConfigWriterOptions {
   /** The Redis copy, if there is one. */
   readonly copy?: ConfigCopy;
   readonly clock?: Clock;
-  /** If absent, only the schema is checked, and the fields of cluster version 7 are refused. */
+  /** If absent, only the schema is checked. */
   readonly alertRules?: AlertRuleChecks | undefined;
   /** Throws a `Fault` for an invalid dashboard. If absent, only its title, tags and size are checked. */
   readonly checkDashboard?: ((value: unknown) => unknown) | undefined;

@@ -1,7 +1,6 @@
 /**
- * The layout of configuration in Consul. Processes of earlier releases report any unknown key under
- * {@link CONFIG_PREFIX} as a fault, so the query families, their heads, the dashboards and the history have
- * other prefixes.
+ * The layout of configuration in Consul. Readers watch all of {@link CONFIG_PREFIX}, so the query
+ * families, their heads, the dashboards and the history have other prefixes.
  *
  * Tested by layout.spec.ts.
  */

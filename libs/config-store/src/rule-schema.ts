@@ -1,4 +1,4 @@
-/** The schema of `alert-rules`, and the cluster versions that its fields require. */
+/** The schema of `alert-rules`. */
 import { z } from 'zod';
 
 const DAY_MS = 86_400_000;

@@ -22,12 +22,12 @@ export class HostAdmin {
     try {
       return await this.writes.deleteHost(hostId, by.slice(0, NAME_MAX));
     } catch (error) {
-      // A known host is deleted even if ingest refuses its id: release 529322a allowed more characters.
+      // A known host is deleted even if ingest refuses its id: legacy ids may have other characters.
       throw toFault(error).code === 'not_found' ? (fault ?? error) : error;
     }
   }
 
-  /** @throws {Fault} `not_found` for an unknown host, `failed_precondition` before `ringwatch finalise`. */
+  /** @throws {Fault} `not_found` for an unknown host. */
   async retireHost(hostId: string, by: string, stoppedMs?: number): Promise<RetireHostReply> {
     await this.writes.retireHost({ hostId, by: by.slice(0, NAME_MAX), stoppedMs });
     return {};

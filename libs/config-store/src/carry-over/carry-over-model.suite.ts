@@ -1,6 +1,6 @@
 /**
  * A seeded model of one installation that changes between the embedded store and Consul. Its faults are a
- * crash before or after any write, a wiped Consul, and runs of release 0.3.0, which keeps no record.
+ * crash before or after any write, a wiped Consul, and runs that keep no record.
  *
  * 1. A reader of Consul sees none of a copy, or all of it with each document's history.
  * 2. Access rules that were replaced never return to force. The exception is a Consul that was left and
@@ -81,7 +81,7 @@ export class Installation {
   }
 
   async #startEmbedded(): Promise<void> {
-    // Release 0.3.0 kept no record, so a return from its Consul cannot be detected.
+    // Without a record, a return from Consul cannot be detected.
     if (this.#isOnConsul && this.#phase !== 'done' && this.#phase !== 'unmerged') return;
     if (this.#isOnConsul) this.events.returns++;
     const options = { snapshot: this.#snapshot.documents, record: this.#record, clock: this.#clock, logger };

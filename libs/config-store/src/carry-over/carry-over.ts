@@ -183,7 +183,7 @@ export class CarryOver {
 
 /**
  * True if the snapshot shows that config-sync has followed another store since it wrote the embedded one.
- * Earlier releases kept no record of that, and their Consul may have been lost since.
+ * A folder may have no record of that, and its Consul may have been lost since.
  */
 function hasRunElsewhere(snapshot: readonly ConfigDocument[], embedded: EmbeddedContents): boolean {
   const stored = new Map(embedded.documents.map((document) => [idOf(document), document]));

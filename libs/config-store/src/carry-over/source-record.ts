@@ -9,7 +9,7 @@ export interface SourceRecordOptions {
   readonly path: string;
   /** The address of this start's Consul, without credentials. Undefined for the embedded store. */
   readonly consul: string | undefined;
-  /** Whether the folder's other files show a run with Consul. Earlier releases wrote no record. */
+  /** Whether the folder's other files show a run with Consul. A folder may lack the record. */
   readonly showsConsul: boolean;
   readonly logger: Logger;
 }

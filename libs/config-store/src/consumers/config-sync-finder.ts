@@ -42,7 +42,7 @@ export class ConfigSyncFinder {
 
   /**
    * Returns the live instances, or else the critical ones. While Consul is unavailable, it returns the last
-   * known instances. Earlier releases register no metadata and are left out.
+   * known instances. Instances without metadata are left out.
    * @throws {Fault} if Consul denies the query, or is unavailable and no instance is known.
    */
   async find(): Promise<readonly ConfigSyncInstance[]> {

@@ -13,7 +13,7 @@ export interface DashboardSummary {
   readonly tags: readonly string[];
   /** The identifier of an imported dashboard in Grafana. */
   readonly uid?: string | undefined;
-  /** The hash of the document. A config-sync of release 0.2.0 reports none. */
+  /** The hash of the document. */
   readonly hash?: string | undefined;
 }
 

@@ -66,7 +66,7 @@ export async function listRecords(kv: KvStore, { family, key }: Named): Promise<
   return entries.flatMap((entry) => decodeRecord(entry) ?? []).sort((a, b) => b.revision - a.revision);
 }
 
-/** The record of a version that was written without one, for example by an earlier release. */
+/** The record of a version that was written without one. */
 export function recordOf({ text, atMs, by, version }: ConfigDocument, revision: number): HistoryRecord {
   return { revision, text, atMs, by, index: version.index };
 }

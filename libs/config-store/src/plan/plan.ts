@@ -40,7 +40,7 @@ export interface Plan {
   readonly errors: readonly PlanError[];
 }
 
-/** @throws {Fault} `unavailable` if the source of truth, or a required cluster version, cannot be read. */
+/** @throws {Fault} `unavailable` if the source of truth cannot be read. */
 export async function plan(
   authority: SourceOfTruth,
   checks: WriteChecks,

@@ -199,7 +199,7 @@ export class CopyFollower {
       const isCovered = (): boolean => covers(view.documents.values(), view.family, confirmation);
       if (view.unreadable.size > 0) return this.#revoke();
       const isSummarized = view.family in confirmation.families;
-      // A relay of release 0.2.0 does not know this family, which stays empty until the upgrade is finalised.
+      // A confirmation may omit this family, which is harmless while it is empty.
       if (!isSummarized && view.family === 'buckets' && view.documents.size === 0) continue;
       if (!isSummarized) return this.#revoke();
       if (isCovered()) continue;

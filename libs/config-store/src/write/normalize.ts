@@ -1,4 +1,4 @@
-/** Converts the notations that a write accepts to the stored form, which earlier releases also read. */
+/** Converts the notations that a write accepts to the stored form. */
 import { normalizeAccess } from '@ringwatch/access';
 import { Fault, parseDuration } from '@ringwatch/kernel';
 import { parseSize } from '@ringwatch/kernel/text';

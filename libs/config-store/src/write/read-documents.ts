@@ -45,7 +45,7 @@ export async function listFamily(kv: KvStore, family: Family): Promise<KvListing
   return withoutFolders(await kv.list(kvKeyOf(family, ''), options));
 }
 
-/** A policy from an earlier release lacks the prefixes of newer families. Consul does not name them. */
+/** Names the prefix that a policy lacks, because Consul's refusal does not. */
 export function withRemedy(error: unknown, names: readonly { readonly family: Family }[]): unknown {
   const { code, reason } = toFault(error);
   if (reason === 'consul_forbidden' && names.some(({ family }) => family === 'dashboards')) {

@@ -188,10 +188,7 @@ export function rulesOf(documents: Iterable<KeyedRuleDocument>, defaults: RuleDe
   return [...rules.values()];
 }
 
-/**
- * Builds the smallest document for a rule. It leaves out defaults, so that a simple rule uses only the fields
- * that every cluster version reads.
- */
+/** Builds the smallest document for a rule, which omits defaults. */
 export function documentOf(
   rule: Omit<Rule, 'intervalMs' | 'limit' | 'isBuiltIn'> & Pick<RuleDocument, 'intervalMs' | 'limit'>,
 ): RuleDocument {

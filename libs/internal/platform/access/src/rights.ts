@@ -14,7 +14,7 @@ export interface ScopedRight {
 }
 
 const SCOPED: ReadonlySet<Right> = new Set(['report', 'read', 'configure']);
-/** A suffix of the scope, because an earlier release drops a whole role that has an unknown right. */
+/** A suffix of the scope, because a process drops a whole role that has an unknown right. */
 const READ_ONLY = ':read';
 
 /** Splits a right such as `report:web-*`. The default scope is `*`. */

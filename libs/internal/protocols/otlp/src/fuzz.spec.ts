@@ -81,7 +81,7 @@ function makePlausible(point: DataPoint): object {
   return { ...point, count: BigInt.asUintN(64, count), zeroCount: 1n, zeroThreshold: 0.5 };
 }
 
-/** The seed selects the cluster version and the settings. */
+/** The seed selects the settings. */
 function translateWith(seed: number, request: ExportRequest) {
   if (seed % 5 === 0) return translate(request);
   const zeros = seed % 5 === 1 ? new StartZeros(() => true).forRequest() : undefined;

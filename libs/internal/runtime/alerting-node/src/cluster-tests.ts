@@ -52,7 +52,7 @@ export class ClusterTests {
     return { results: own.results, tests: { processes: [own, ...sorted] } };
   }
 
-  /** A broker of release 0.2.0 returns only its own results, or fails if it lacks the receiver. */
+  /** Returns the results of a peer and its gateways. A peer that fails is listed as untested. */
   async #testPeer(peer: Peer, name: string): Promise<readonly ProcessTest[]> {
     const process = `broker/${peer.name ?? peer.id}`;
     try {

@@ -19,7 +19,7 @@ export interface StoredAlert {
   readonly resolvedAtMs?: number | undefined;
   /** The resolved alert that this pending alert replaced. Its resolution may not be delivered yet. */
   readonly previous?: { readonly firedAtMs: number; readonly resolvedAtMs: number } | undefined;
-  /** When the label set first fired, if it has returned since. Older brokers ignore the field. */
+  /** When the label set first fired, if it has returned since. */
   readonly firstFiredAtMs?: number | undefined;
   /** The names of the texts whose templates ran a query, and which may thus hold data of any host. */
   readonly queried?:

@@ -22,7 +22,7 @@ type Link = readonly [NodeId, NodeId];
 
 const REACHED_MS = 1_000;
 const UNREACHABLE_MS = 2_500;
-/** Heartbeats carry the views every second. Up to release 0.4.0, a silent member makes that 2 s. */
+/** Heartbeats carry the views every second. This age tolerates a few late heartbeats. */
 const VIEW_AGE_MS_MAX = 4_000;
 const CONFIRM_MS = 3_000;
 

@@ -3,7 +3,7 @@
  *
  * 1. From cluster version 9, the elected replica leases a range of sample timestamps. The leases of
  *    successive replicas do not overlap.
- * 2. A claim without a lease applies as in release 0.2.0.
+ * 2. A claim without a lease, as in logs of cluster version 8, only elects its replica.
  */
 import { Fault, Holdings, RESERVE_FRACTION, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel';
 import { recordActivity, type ReplicaActivity, type ReplicaStatus } from './ha-replicas.ts';

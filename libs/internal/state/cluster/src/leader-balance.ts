@@ -2,8 +2,8 @@
  * Chooses preferred leaders by the measured load of their partitions.
  *
  * 1. Only the order within replica sets changes, so no data moves.
- * 2. The numbers of led partitions stay balanced. The next map therefore keeps the choice, even if a broker
- *    of an older release computes it.
+ * 2. The numbers of led partitions stay balanced. The next map therefore keeps the choice, whichever broker
+ *    computes it.
  * 3. A plan must pay off in every sample, not only on average, so noise and bursts move nothing.
  */
 import type { ControlEntry } from './control-entry.ts';

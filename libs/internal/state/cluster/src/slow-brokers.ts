@@ -19,7 +19,7 @@ export interface BrokerProgress {
   readonly silentMs: number;
   /** Whether its Raft thread responds to this broker, but its gRPC port does not. */
   readonly isOnlyRaftRunning: boolean;
-  /** Its latest report. Undefined if that is old, or from release 0.4.0 or earlier. */
+  /** Its latest report. Undefined if that is old or missing. */
   readonly delay: Delay | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Decodes a log entry of release 529322a (docs/internals/formats/legacy-folder.md). */
+/** Decodes a log entry of the legacy broker (docs/internals/formats/legacy-folder.md). */
 import { Fault } from '@ringwatch/kernel';
 import { decodeLabels, SCHEMA_HASH_BYTES, schemaHash, type Report, type Schema } from '@ringwatch/metrics';
 import type { LegacySettings } from './legacy-snapshot.ts';

@@ -1,5 +1,5 @@
 /**
- * The files of a broker folder of release 529322a, and the state of its migration on disk.
+ * The files of a legacy folder, and the state of its migration on disk.
  *
  * The marker file says `importing` from before the store is converted until the cluster has committed every
  * report, and `imported` while the old files are deleted. A restart repeats the step that the marker names.
@@ -56,7 +56,7 @@ export class LegacyFolder {
 }
 
 /**
- * Verifies the log, snapshot and embedded store of release 529322a in `dataDir`, without changing them.
+ * Verifies the log, snapshot and embedded store of the legacy broker in `dataDir`, without changing them.
  * @param isLegacyStore recognizes an old store that has no log beside it. It is an argument so that the
  *   launcher does not load LMDB.
  * @returns undefined if the folder has nothing to migrate.

@@ -1,4 +1,4 @@
-/** Reads the snapshot of release 529322a (docs/internals/formats/legacy-folder.md). */
+/** Reads the snapshot of the legacy broker (docs/internals/formats/legacy-folder.md). */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';

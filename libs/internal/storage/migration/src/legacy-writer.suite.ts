@@ -1,4 +1,4 @@
-/** Writes the files of release 529322a for specs. The system tests use the release's own files. */
+/** Writes the files of the legacy broker for specs. The system tests use real files. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';

@@ -1,5 +1,5 @@
 /**
- * Replays the log of release 529322a to find the reports that were acknowledged. That release logged a report
+ * Replays the log of the legacy broker to find the reports that were acknowledged. It logged a report
  * before it checked conflicts and quotas, so the log also contains refused reports.
  */
 import { Fault } from '@ringwatch/kernel';
@@ -104,7 +104,7 @@ export class LogReplay {
     return true;
   }
 
-  /** Repeats the decision of release 529322a: false for a duplicate, a conflict or an exceeded quota. */
+  /** Repeats the decision of the legacy broker: false for a duplicate, a conflict or an exceeded quota. */
   #admit(report: Report): boolean {
     const { hostId, timestamp, labels, schema } = report;
     const known = this.#hosts.get(hostId);

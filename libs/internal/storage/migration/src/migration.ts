@@ -1,5 +1,5 @@
 /**
- * Imports a broker folder of release 529322a by appending its reports to the replicated log, which carries
+ * Imports a legacy folder by appending its reports to the replicated log, which carries
  * them to every broker and store.
  *
  * 1. The import is idempotent, because host and timestamp identify a report. A restart repeats it.
@@ -13,7 +13,7 @@ import { storedHostIds, storedReports, type SourceStore } from './stored-reports
 
 export interface MigrationOptions {
   readonly folder: LegacyFolder;
-  /** The stores that release 529322a may have flushed to. */
+  /** The stores that the legacy broker may have flushed to. */
   readonly stores: readonly SourceStore[];
   readonly target: ImportTarget;
   readonly clock: Clock;

@@ -1,5 +1,5 @@
 /**
- * Reads the log of release 529322a without changing it (docs/internals/formats/legacy-folder.md).
+ * Reads the log of the legacy broker without changing it (docs/internals/formats/legacy-folder.md).
  *
  * Only the last frame of the newest segment may be torn. It was never acknowledged and is ignored.
  */

@@ -1,4 +1,4 @@
-/** Reads the reports that release 529322a flushed to its store. */
+/** Reads the reports that the legacy broker flushed to its store. */
 import type { Logger } from '@ringwatch/kernel';
 import { justAfter, type Labels, type Report } from '@ringwatch/metrics';
 import type { MetricsStore } from '@ringwatch/metrics-store';

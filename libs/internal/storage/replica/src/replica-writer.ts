@@ -40,8 +40,8 @@ export class ReplicaWriter {
   }
 
   /**
-   * Stores imported samples, and resolves when they are committed and applied. The cluster version must allow
-   * samples. @throws {Fault} as {@link submit}. A part may have been stored, and a retry is idempotent.
+   * Stores imported samples, and resolves when they are committed and applied.
+   * @throws {Fault} as {@link submit}. A part may have been stored, and a retry is idempotent.
    */
   submitSamples(write: SampleWrite): Promise<SampleOutcome> {
     const { leader } = this.leadership;
@@ -65,7 +65,7 @@ export class ReplicaWriter {
   }
 
   /**
-   * Retires a host, and resolves with the log index. The cluster version must allow it. It is idempotent.
+   * Retires a host, and resolves with the log index. It is idempotent.
    * @throws {Fault} `not_found` / `host_not_found`, or as {@link checkRetirement}.
    */
   async retireHost(request: RetireHost): Promise<number> {
@@ -78,8 +78,7 @@ export class ReplicaWriter {
   }
 
   /**
-   * Deletes series. They are hidden when it resolves with the log index, and removed later. The
-   * cluster version must allow it.
+   * Deletes series. They are hidden when it resolves with the log index, and removed later.
    * @throws {Fault} as {@link checkDeletion}, or `unavailable` / `not_leader`. A retry is idempotent.
    */
   async deleteSeries(deletion: DeleteSeries): Promise<number> {
@@ -95,7 +94,7 @@ export class ReplicaWriter {
     await this.leadership.leader?.logSettings();
   }
 
-  /** Drops the routes before those of the log index `since`. The cluster version must allow it. */
+  /** Drops the routes before those of the log index `since`. */
   async detachFormerRoutes(since: number): Promise<void> {
     const { leader } = this.leadership;
     if (leader === undefined) throw this.leadership.refusal;

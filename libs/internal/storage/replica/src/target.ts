@@ -104,7 +104,7 @@ export interface ChunkReader {
 
 /** The samples of imported series. {@link ReportWriter.forget} also deletes a host's samples. */
 export interface SampleStore {
-  /** Set for a target of release 0.3.0 without `writeSamples`. */
+  /** Set for a target that cannot write samples. */
   readonly isReadOnly?: boolean | undefined;
   /** Writes samples idempotently, and rejects as {@link ReportWriter.write} does. */
   write(hosts: readonly HostSeries[], options: TargetWrite): Promise<SampleCounts>;
@@ -114,7 +114,7 @@ export interface SampleStore {
 
 /** The per-window summaries of a partition's packed history. Times are Unix seconds. */
 export interface SummaryStore {
-  /** Set for a target of release 0.3.0 without `mergeRollups`. */
+  /** Set for a target that cannot merge rollups. */
   readonly refusesMerges?: boolean | undefined;
   readonly windowSeconds: number;
   /** Returns the windows in `windows` that have no summary. */

@@ -27,7 +27,7 @@ const USAGE: Readonly<Record<ConsumedResource, Usage>> = {
   },
 };
 
-/** Agents of release 0.4.0 report only process groups. */
+/** Selects the top program of each host, or its top process group if the host reports no programs. */
 export function topConsumersExpr(resource: ConsumedResource, hostIds: readonly string[]): string {
   const { suffix, read } = USAGE[resource];
   const matchers = ['job="ringwatch"'];

@@ -34,7 +34,7 @@ export function folderRefusal(folder: string): string | undefined {
 }
 
 /**
- * Verifies the data of release 529322a, which ran one broker. The broker would refuse it too, but only after
+ * Verifies a legacy folder, which has one unreplicated log. The broker would refuse it too, but only after
  * the other apps have written to `folder`. @returns the cause of a refusal, or undefined.
  */
 export async function migrationRefusal(folder: string): Promise<string | undefined> {
@@ -70,7 +70,7 @@ export function brokersIn(folder: string, max: number): number {
   return brokerNames(max).filter((name) => existsSync(join(folder, name))).length;
 }
 
-/** False for a new folder, and for the folder of release 529322a, which had no choice of broker count. */
+/** False for a new folder, and for a legacy folder, which records no broker count. */
 export function hasCluster(folder: string): boolean {
   return existsSync(join(folder, 'broker', 'raft'));
 }

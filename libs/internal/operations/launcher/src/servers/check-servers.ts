@@ -85,7 +85,7 @@ function listServers({ redis, configRedis, consul }: StartOptions): Server[] {
 }
 
 function wasUsed(url: string, data: string, last: LastStart | undefined): boolean {
-  // Release 0.4.0 recorded no addresses.
+  // A folder without recorded addresses may still have used this server.
   if (last === undefined) return ranOnExternalServers(data);
   return [last.redis, last.configRedis, last.consul].includes(toAddress(url));
 }

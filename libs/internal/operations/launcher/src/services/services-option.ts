@@ -70,7 +70,7 @@ function nameExternalFlag({ redis, consul }: ExternalUrls): string | undefined {
 
 export function ranOnExternalServers(data: string): boolean {
   if (existsSync(join(data, EXTERNAL_MARKER))) return true;
-  // Release 0.3.0 wrote no marker.
+  // Without a marker, a missing embedded store shows that an external server was used.
   const embeddedStores = [join(data, 'broker', 'store'), join(data, 'config-sync', 'kv')];
   return hasCluster(data) && !embeddedStores.every((path) => existsSync(path));
 }

@@ -66,7 +66,7 @@ export interface SizedPlan extends ClusterPlan {
   readonly unmeasured: readonly number[];
 }
 
-/** @param isJoin true if the plan adds a broker, which copies every partition below cluster version 7. */
+/** @param isJoin true if the plan adds a broker, which copies every partition in a small cluster. */
 export function sizePlan(
   plan: ClusterPlan,
   state: Pick<ControlState, 'members' | 'map' | 'copiesOf'>,

@@ -1,4 +1,4 @@
-/** Starts importing a data directory that release 529322a wrote into this broker's partitions. */
+/** Starts importing a legacy data folder into this broker's partitions. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { LeaderCheck } from '@ringwatch/ingest';
@@ -31,7 +31,7 @@ export async function startMigration(
     const embedded = storeFolderIn(config.dataDir);
     if (existsSync(join(embedded, 'data.mdb')))
       opened.push(await EmbeddedStore.open({ folder: embedded, logger }));
-    // Release 529322a wrote to --redis-url, whatever the configuration said about storage clusters.
+    // The legacy broker wrote to --redis-url, whatever the configuration said about storage clusters.
     opened.push(new RedisStore({ url, logger }));
   }
   const target: ImportTarget = {

@@ -30,7 +30,7 @@ class Broker {
   }
 }
 
-/** The broker `a` leads, and the cluster is not finalised. */
+/** The broker `a` leads, and the cluster starts at version 10. */
 class Cluster {
   readonly clock = new FakeClock();
   readonly brokers = new Map<string, Broker>();

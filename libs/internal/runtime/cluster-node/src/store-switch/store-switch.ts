@@ -111,8 +111,8 @@ export class StoreSwitch {
   }
 
   /**
-   * Call it when a replica has caught up, before it writes. Earlier releases used Redis without a switch or a
-   * record. Only their logs show that: the latest leader has written Redis.
+   * Call it when a replica has caught up, before it writes. A cluster may have used Redis without a switch
+   * or a record. Only its logs show that: the latest leader has written Redis.
    */
   checkLog(state: PartitionState): void {
     const { readsEmbedded, embeddedFault, identifyRedis, cutOver, onFatal, logger } = this.options;

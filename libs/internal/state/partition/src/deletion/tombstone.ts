@@ -97,7 +97,7 @@ function compile(selectors: KeySelectors): CompiledSelectors {
   return result;
 }
 
-/** A key that an earlier release stored may not be valid today. It then has no labels. */
+/** A key from a legacy folder may be invalid. It then has no labels. */
 function parseLabels(key: string): ReadonlyMap<string, string> {
   try {
     return new Map(parseSeriesKey(key).labels);

@@ -50,7 +50,7 @@ export function readSeries(state: PartitionState, body: Buffer): void {
   const table = SeriesTable.restore(body.subarray(headEnd), state.appliedIndex, freedIndex);
   const deleted = new Set(inactive);
   if (deleted.size > 0) table.deactivate((_, number) => deleted.has(number));
-  // Snapshots of release 0eb16cb lack `isMachine`.
+  // Snapshots of cluster version 7 lack `isMachine`.
   host.samples = table.hasMachineKey ? { ...times, isMachine: true } : times;
   state.hosts.reindex(host);
   state.series.add(host, table);

@@ -162,7 +162,7 @@ function openReports({ hostId, values }: StoredWindow, schemaOf: SchemaLookup): 
   });
 }
 
-/** Release 529322a stored keys that are no longer canonical. */
+/** The store of a legacy folder may have keys that are not canonical. */
 function withCanonicalKeys(hostId: string, chunk: Chunk, schema: Schema): { chunk: Chunk; schema: Schema } {
   if (isCanonicalSchema(schema)) return { chunk, schema };
   const reports = unpackReports(hostId, chunk, schema).map(upgradeReport);

@@ -192,7 +192,7 @@ export function parseBlockName(name: string): Omit<BlockPlan, 'rank'> | undefine
   };
 }
 
-/** The labels of a key, with the metric name. A key that an earlier release stored may be invalid today. */
+/** The labels of a key, with the metric name. A key from a legacy folder may be invalid. */
 export function labelPairsOf({ name, key }: Pick<SeriesId, 'name' | 'key'>): SeriesKey['labels'] {
   try {
     return [[METRIC_NAME, name], ...(key === name ? [] : parseSeriesKey(key).labels)];

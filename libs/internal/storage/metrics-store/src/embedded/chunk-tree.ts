@@ -168,7 +168,7 @@ export class ChunkTree {
     return Number(this.#root.get(CHECKED_SERIAL) ?? Infinity);
   }
 
-  /** Call it in a transaction, once no earlier release can write the store any more. */
+  /** Call it in a transaction, once every writer of the store adds checksums. */
   requireChecksums(): void {
     if (this.checkedSerial === Infinity) this.#root.putSync(CHECKED_SERIAL, String(this.#serial + 1));
   }
@@ -251,7 +251,7 @@ export class ChunkTree {
         this.#chunks.removeSync(chunkKey);
       }
       this.#sweepFrom = undefined;
-      // Earlier releases stored an expiry entry for every second. Those extra entries are only removed.
+      // An old store has an expiry entry for every second. Those extra entries are only removed.
       if (this.#due.get(window) === due) this.#noteDue(window, due, this.#sweepNext);
       else this.#expiries.removeSync(key);
     }

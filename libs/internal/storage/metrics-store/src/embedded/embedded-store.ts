@@ -360,7 +360,7 @@ export class EmbeddedStore implements MetricsStore {
     while (!this.#closed && (await evictOldest(this.parts)));
   }
 
-  /** Migrates the raw reports of an earlier release to packed history, with the history retention. */
+  /** Migrates the raw reports of an old store to packed history, with the history retention. */
   async #packRawReports(): Promise<void> {
     const decode = (hostId: string, columns: Buffer): Report => this.#schemas.decode(hostId, columns);
     const lifetime = { retentionMs: DEFAULT_RETENTION.historyMs };

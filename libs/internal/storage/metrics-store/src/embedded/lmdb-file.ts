@@ -42,7 +42,7 @@ interface Meta {
 
 /**
  * True if `folder` is the database file itself. lmdb creates such a file by default when the name has an
- * extension, and earlier releases used that default.
+ * extension, and existing stores may have that form.
  */
 export function isSingleFile(folder: string): boolean {
   return extname(folder) !== '' && statSync(folder, { throwIfNoEntry: false })?.isFile() === true;

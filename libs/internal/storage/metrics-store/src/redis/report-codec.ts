@@ -50,7 +50,7 @@ export class ReportCodec {
     throw new Fault('unimplemented', `codec ${codec} is unknown`);
   }
 
-  /** A report of release 529322a may have keys that the decoder refuses: they are upgraded first. */
+  /** A report of the legacy broker may have keys that the decoder refuses: they are upgraded first. */
   #decodeJson(stored: unknown): Report {
     try {
       return this.#json.decode(stored);

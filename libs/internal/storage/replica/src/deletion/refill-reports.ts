@@ -42,7 +42,7 @@ interface Filled {
 }
 
 /**
- * Idempotent. The replica must lead, and the cluster version must allow refills.
+ * Idempotent. The replica must lead.
  * @param backup reports of one host, oldest first. A report that ingest would accept is ignored.
  * @returns the number of added values.
  * @throws {Fault} `unavailable` if a retry may succeed; `failed_precondition` / `refill_incomplete`.

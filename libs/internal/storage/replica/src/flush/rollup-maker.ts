@@ -2,7 +2,7 @@
  * Plans the hourly rollups of imported series in the storage targets that this replica writes.
  *
  * 1. The schedule is only a cache. After a start, a leader change, a history copy or a clock correction,
- *    every stored day is checked, which also covers the samples of earlier releases.
+ *    every stored day is checked, which also covers samples that were stored without rollups.
  * 2. A pass builds one day of each host, oldest first, so a backlog saves the samples that expire next.
  *
  * Tested by rollup-maker.spec.ts.

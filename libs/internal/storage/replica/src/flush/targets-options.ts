@@ -22,7 +22,7 @@ export interface TargetsOptions {
   readonly others?: ((tier: string) => Target) | undefined;
   /** Hides pending series deletions in the reads of a target. Default: `maskTarget`. */
   readonly maskTarget?: ((target: Target, source: MaskSource) => HistoryTarget) | undefined;
-  /** Only a local target of release 0.3.0 may store a watermark beside its marks. */
+  /** For a local target that stores a watermark beside its marks. */
   readonly localWatermarks?: Watermarks | undefined;
   readonly retained: RetainedLog;
   readonly refused: RefusedReports;

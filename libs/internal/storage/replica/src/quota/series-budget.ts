@@ -26,7 +26,7 @@ export interface SeriesUsage {
   readonly budgetBytes: number;
   /** The series of all replicas on the broker. */
   readonly usedBytes: number;
-  /** The part of `usedBytes` that stores native histograms. Brokers up to release 0.4.0 omit it. */
+  /** The part of `usedBytes` that stores native histograms. */
   readonly histogramBytes?: number | undefined;
   /** The led floats minus the admitted floats. Its sum over all brokers has no known sender. */
   readonly unownedBytes: number;
