@@ -13,8 +13,8 @@ export const CHECKOUT = join(import.meta.dirname, '../../..');
 export const BASELINE = join(import.meta.dirname, '../baseline/surface.txt');
 
 const USER_DOCS = ['README.md', 'docs/**/*.md', '{apps,libs}/*/README.md'];
-/** These pages also name items that no longer exist, or that are not public. */
-const OTHER_DOCS = ['docs/internals/**', 'docs/reference/{breaking-changes,older-releases}.md'];
+/** These pages also name items that are not public. */
+const OTHER_DOCS = ['docs/internals/**'];
 /** The references of the other kinds are generated from the code, so they show every item. */
 const SELECTED_KINDS = /^(export|metric|rpc) /;
 

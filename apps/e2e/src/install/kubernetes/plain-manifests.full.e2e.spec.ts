@@ -91,12 +91,12 @@ test(
     await cluster.machine.stopAll();
 
     const [certificates = ''] = readBlocks('Plain manifests');
-    const upgradePage = readFileSync(join(ROOT, 'docs/reference/older-releases.md'), 'utf8');
+    const upgradePage = readFileSync(join(ROOT, 'docs/operations/upgrade.md'), 'utf8');
     const steps = [
       ...readBlocks('2.'),
       ...readBlocks('3.'),
       certificates,
-      ...readBlocks('Upgrade the manifests', 'sh', upgradePage),
+      ...readBlocks('From an earlier release', 'sh', upgradePage),
     ];
     await cluster.runSteps(steps, { SLACK_URL: slack.url });
     const after = await cluster.api.listObjects();
