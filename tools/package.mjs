@@ -35,8 +35,6 @@ for (const folder of listLibraries(root).map((path) => join(root, path))) {
 }
 const publicLibraries = [...manifests.keys()].filter((name) => manifests.get(name).private !== true);
 const packedLibraries = new Set(publicLibraries.flatMap((name) => [...listRequiredPackages(name)]));
-const publicLibraries = [...manifests.values()].filter(({ nx }) => nx.tags.includes('scope:public'));
-const commonJsLibraries = new Set(publicLibraries.flatMap(({ name }) => [...listRequiredPackages(name)]));
 // The CLI's package is the root package, `ringwatch`, which also contains the other apps.
 const apps = APPS.filter((app) => app !== 'single').map((app) =>
   app === 'cli' ? root : join(root, 'apps', app, 'bundle'),
