@@ -91,6 +91,6 @@ test("a worker thread trusts the machine's CAs and the cluster's", async () => {
   const ports = [await serve(inFile), await serve(cluster)];
   const workerData = { module: join(import.meta.dirname, 'default-cas.ts'), ports };
   const worker = new Worker(program, { eval: true, workerData, execArgv: [] });
-  onTestFinished(async () => void (await worker.terminate()));
+  onTestFinished(() => worker[Symbol.asyncDispose]());
   expect(await once(worker, 'message')).toEqual([['welcome', 'welcome']]);
 });
