@@ -27,7 +27,7 @@ const terms = (log: RaftLog): (number | undefined)[] =>
   Array.from({ length: log.lastIndex - log.firstIndex + 1 }, (_, i) => log.term(log.firstIndex + i));
 
 describe('slice', () => {
-  test('respects the byte limit across stable and unstable entries, but returns at least one entry', async () => {
+  test('respects the byte limit across stable and unstable entries, but returns at least one', async () => {
     await fc.assert(
       fc.property(
         fc.nat(6),
@@ -194,7 +194,7 @@ test.each([
   },
 );
 
-test('matches a plain list for any mix of appends, overwrites, completed writes and compactions', async () => {
+test('matches a plain list for any appends, overwrites, completed writes and compactions', async () => {
   const stepArb = fc.tuple(fc.constantFrom('append', 'replace', 'write', 'done', 'compact'), fc.nat(6));
   await fc.assert(
     fc.property(fc.array(stepArb, { maxLength: 60 }), (steps) => {

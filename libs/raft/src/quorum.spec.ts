@@ -40,7 +40,7 @@ test('majorityIndex matches the reference implementation', async () => {
   );
 });
 
-test('a joint quorum commits the lower of its two indexes, regardless of the order of halves and ids', async () => {
+test('a joint quorum commits the lower of its two indexes, in any order of halves and ids', async () => {
   await fc.assert(
     fc.property(electorateArb, ackedArb, ({ voters, votersOutgoing }, acked) => {
       const index = committedIndex({ voters, votersOutgoing }, acked);

@@ -135,7 +135,7 @@ function fuzz(
   });
 }
 
-test('valid histograms match the model, and corrupt ones are whole or absent, and affect no float', async () => {
+test('valid histograms match the model; corrupt ones are whole or absent, and affect no float', async () => {
   await expect(fuzz(WriteDecoder, { numRuns: caseCount(1_000) })).resolves.toBeUndefined();
 });
 

@@ -54,7 +54,7 @@ test('a window has separate tables per schema, each with at most 512 hosts', () 
   for (const { hostId, summary: wanted } of [other, ...hosts]) expect(byName.get(hostId)).toEqual(wanted);
 });
 
-test('decoding with another directory as a hint gives the same result and shares equal host lists', async () => {
+test('another directory as a hint gives the same result and shares equal host lists', async () => {
   const summaries = [summary(1, ['a']), summary(2, ['a', 'b'])];
   const hosts = fc.subarray(['a', 'aa', 'ab', 'b', 'c', 'cc']);
   const directoryOf = (hostIds: readonly string[]): Buffer => {
