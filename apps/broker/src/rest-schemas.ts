@@ -291,7 +291,7 @@ const scheduledBackup = z.object({
 export const clusterAnswer = z
   .object({
     id: z.string(),
-    version: count.meta({ description: 'Cluster version, which gates new formats; an operator raises it' }),
+    version: count.meta({ description: 'Cluster version, which gates new formats' }),
     isForming: z.boolean().optional().meta({
       description: 'True during the first start of a cluster, until its brokers have elected their leaders',
     }),
@@ -307,7 +307,7 @@ export const clusterAnswer = z
       z.object({
         id: memberId,
         name: z.string().optional().meta({
-          description: 'Process name, with a suffix if several members share it; from cluster version 8',
+          description: 'Process name, with a suffix if several members share it',
         }),
         state: z.string().meta({ description: 'active, leaving or down' }),
         sinceMs: milliseconds.meta({ description: 'Time of the last state change, Unix milliseconds' }),
@@ -372,9 +372,7 @@ export const recoveryAnswer = z
             description: 'Last index on the recovering broker; any later entries are lost',
           }),
           lastMs: milliseconds.meta({ description: 'Time of the last applied entry, Unix milliseconds' }),
-          broker: memberId
-            .optional()
-            .meta({ description: 'The survivor with the longest log; from cluster version 7' }),
+          broker: memberId.optional().meta({ description: 'The survivor with the longest log' }),
         }),
       )
       .meta({ description: 'Partitions that have lost their quorum' }),

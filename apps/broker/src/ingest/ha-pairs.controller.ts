@@ -23,7 +23,7 @@ const pair = z.object({
     .enum(PAIR_PROBLEMS)
     .optional()
     .meta({ description: 'How the elected replica is worse than a standby' }),
-  replicas: z.array(replica).meta({ description: 'Empty before cluster version 9' }),
+  replicas: z.array(replica),
 });
 const settings = z.object({
   clusterLabel: z.string(),

@@ -16,7 +16,7 @@ import { LiveSubscriber } from './live-subscriber.ts';
 import { BOTH_STORES, MIB, within, type Scenario } from './scenario.ts';
 import { SeededHistory } from './seeded-history.ts';
 import type { Trial } from './trial.ts';
-import { buildBroker } from './upgrade.ts';
+import { buildBroker } from './release.ts';
 
 /** The short retained log forces a move to copy history. It still outlasts a broker's restart. */
 const FLAGS = [
@@ -123,7 +123,7 @@ export const scaleUpgrade: Scenario = {
   },
 };
 
-/** Starts an upgraded broker beside outdated peers. It must exit, and leave its log and its store unchanged. */
+/** Starts an upgraded broker beside outdated peers. It must exit with its log and store unchanged. */
 async function expectRefusal(cluster: BrokerCluster, index: number): Promise<void> {
   const command = 'find raft store cluster.json -type f -exec sha256sum {} + | sort';
   const digest = (): string =>

@@ -5,7 +5,7 @@ import { startRedis } from '../../../../tools/services/index.mjs';
 import { OperatorShell, SHORT_LOG } from '../install/operator-shell.ts';
 import { appMain } from '../system.ts';
 import { until } from '../until.ts';
-import { obtainRelease } from './network/launch.ts';
+import { obtainRelease } from './release.ts';
 import type { Scenario } from './scenario.ts';
 import type { Trial } from './trial.ts';
 

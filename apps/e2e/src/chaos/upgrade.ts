@@ -2,7 +2,6 @@
  * Two rolling upgrades from the previous release, during which clients must see no failure. The first runs at
  * the full report rate, and is held, rolled back and repeated. The second has a gateway of each release.
  */
-import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { CLUSTER_VERSION, CLUSTER_VERSION_MIN } from '@ringwatch/cluster';
@@ -10,16 +9,17 @@ import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { loadOf } from '../cluster/client-load.ts';
 import { clusterAt } from '../cluster/cluster-state.ts';
-import { appMain, ROOT } from '../system.ts';
+import { appMain } from '../system.ts';
 import { until } from '../until.ts';
 import { CLIENTS_PER_SECOND, ready } from './clusters.ts';
 import { GatewayLoad } from './gateway-load.ts';
 import { startMixedGateways, waitForFramedTransport } from './mixed-gateways.ts';
+import { bundleIn } from './network/deployment.ts';
 import { NumberedWrites } from './numbered-writes.ts';
+import { obtainRelease } from './release.ts';
 import type { Scenario } from './scenario.ts';
 import type { Trial } from './trial.ts';
 
-const PREVIOUS_COMMIT = 'c207a264';
 const BROKERS = 3;
 /** The report rate of the upgrade with gateways, which leaves CPU time for their queries. */
 const WITH_GATEWAYS_PER_SECOND = 1_000;
@@ -29,13 +29,12 @@ const ANNOUNCED_WITHIN_MS = 30_000;
 export const upgrade: Scenario = {
   rounds: 1,
   stores: ['embedded'],
-  async run(trial) {
-    trial.say(`building release ${PREVIOUS_COMMIT}`);
-    const checkout = join(trial.folder, 'before');
-    const brokerMain = buildBroker(PREVIOUS_COMMIT, checkout);
+  async run(trial, _rounds, flags) {
+    const checkout = obtainRelease(trial, flags['release-dir']);
+    const brokerMain = bundleIn(checkout, 'broker');
     await upgradeWithHold(trial, brokerMain);
     await stopAll();
-    await upgradeWithGateways(trial, brokerMain, bundleApp(checkout, 'visualization-gateway'));
+    await upgradeWithGateways(trial, brokerMain, bundleIn(checkout, 'visualization-gateway'));
   },
 };
 
@@ -117,27 +116,4 @@ async function waitForVersions(cluster: BrokerCluster, upgraded: number, version
   };
   const expected = `version ${version} with ${upgraded} upgraded members`;
   await until(expected, hasVersions, { timeoutMs: ANNOUNCED_WITHIN_MS });
-}
-
-/**
- * Unpacks a commit into a new folder, and builds its broker.
- * @returns the path of the program.
- */
-export function buildBroker(commit: string, folder: string): string {
-  const archive = join(folder, 'source.tar');
-  mkdirSync(folder);
-  execFileSync('git', ['archive', '--output', archive, commit], { cwd: ROOT });
-  runIn(folder, 'tar', '-xf', archive);
-  runIn(folder, 'npm', 'ci', '--no-audit', '--no-fund');
-  return bundleApp(folder, 'broker');
-}
-
-/** @returns the path of the program. */
-export function bundleApp(checkout: string, app: string): string {
-  runIn(checkout, 'node_modules/.bin/nx', 'bundle', app);
-  return join(checkout, 'apps', app, 'bundle', 'main.js');
-}
-
-function runIn(cwd: string, program: string, ...args: readonly string[]): void {
-  execFileSync(program, args, { cwd, stdio: 'ignore', env: { ...process.env, NX_DAEMON: 'false' } });
 }

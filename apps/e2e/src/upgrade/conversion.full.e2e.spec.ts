@@ -60,10 +60,13 @@ async function upgrade(release: string): Promise<Upgraded> {
     const hosts = isReportsOnly ? 30 : 6;
     added = new FleetModel({ startMs: ADDED.startMs, hosts, gauges: 100, isReportsOnly });
     storeBytes = await addWindows({ ...fixture, added });
-  }
-  for (const [name, value] of Object.entries(shiftedClockEnv(fixture.stoppedAtMs + DOWNTIME_MS)))
-    vi.stubEnv(name, value);
+  } else skipDowntime(fixture);
   return { ...fixture, added, storeBytes, dataDir: join(fixture.data, 'broker') };
+}
+
+function skipDowntime({ stoppedAtMs }: Fixture) {
+  for (const [name, value] of Object.entries(shiftedClockEnv(stoppedAtMs + DOWNTIME_MS)))
+    vi.stubEnv(name, value);
 }
 
 /** Adds history that stays in windows, because no block fits on its disk. Returns the size of the store. */
@@ -76,8 +79,12 @@ async function addWindows(fixture: Fixture & { readonly release: string; readonl
     await expectBuffered(connect(grpcOf(system)), fixture);
     if (fixture.version7 !== undefined) await expectSamples(connect(grpcOf(system)), fixture.version7);
     await new FleetFeed(fixture.added).sendUntil({ http: system.broker }, ADDED.endMs);
-    await expectWhole(system, fixture);
-    expect(await readProgress(system)).toMatchObject({ blockBytes: 0 });
+    await system.stop();
+    skipDowntime(fixture);
+    // The added hours reach the store, and get their window summaries, only now.
+    const later = await start(fixture);
+    await expectWhole(later, fixture);
+    expect(await readProgress(later)).toMatchObject({ blockBytes: 0 });
     return (await measureSteadyStore(dataDir)).totalBytes;
   } finally {
     await stopLaunchers();
@@ -96,7 +103,8 @@ async function expectWhole(system: Launched, upgraded: Omit<Upgraded, 'dataDir' 
   }
   if (version8 !== undefined) {
     await expectLongSeries(broker, version8);
-    for (const hours of [ARCHIVED_HOURS, BUILT_HOURS]) await expectRollups(broker, hours);
+    await expectRollups(broker, ARCHIVED_HOURS);
+    await expectRollups(broker, BUILT_HOURS, true);
   }
   if (added === undefined) return;
   await BrokerReader.with({ grpc: grpcOf(system) }, async (reader) => {

@@ -1,4 +1,4 @@
-/** Data folders that earlier releases wrote migrate and read back whole under `npm start`, with no other command. */
+/** The data folders of earlier releases read back whole under `npm start`, with no other command. */
 // @module-tag redis
 import { join } from 'node:path';
 import type { BrokerQueries } from '@ringwatch/broker-client';

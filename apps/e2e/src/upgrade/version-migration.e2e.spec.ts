@@ -1,6 +1,6 @@
 /** Upgrades that lack a broker, a quorum or disk space, and upgrades that are held. */
 import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { cpSync, globSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -37,17 +37,21 @@ async function runCli(http: string, ...words: string[]): Promise<string> {
   return stdout;
 }
 
+/** Starts the fixture's config-sync, since an old log lacks its first settings. Returns a broker's flags. */
+async function serveSettings({ data }: Fixture): Promise<string[]> {
+  const args = ['--http-port', '0', '--grpc-port', '0', '--data-dir', join(data, 'config-sync')];
+  return ['--consul-url', (await ChildApp.start({ main: appMain('config-sync'), args })).http];
+}
+
 function pollVersion(broker: Pick<ChildApp, 'http'>) {
   return expect.poll(async () => (await clusterAt(broker)).version, WAIT);
 }
 
 async function expectServing(broker: ChildApp, fixture: Fixture) {
   await expectAcknowledged(connect(broker.grpc), fixture);
-  const report = { hostId: 'after-the-upgrade', timestamp: NOW, metrics: { load1: 1 } };
-  const write = () => request(`${broker.http}/api/v1/reports`, 'POST', report);
-  await expect
-    .poll(write, WAIT)
-    .toMatchObject({ items: [{ status: expect.stringMatching(/accepted|duplicate/) }] });
+  const report = { timestamp: NOW, metrics: { load1: 1 } };
+  const write = () => request(`${broker.http}/api/v1/reports`, 'POST', { ...report, hostId: randomUUID() });
+  await expect.poll(write, WAIT).toMatchObject({ accepted: 1 });
 }
 
 /** Returns a snapshot of version 1, which consists of the files of one broker. */
@@ -61,7 +65,9 @@ function saveSnapshot({ folder, data, stoppedAtMs }: Fixture): string {
     return { path, bytes: bytes.length, sha256: createHash('sha256').update(bytes).digest('hex') };
   });
   const broker: unknown = JSON.parse(readFileSync(join(data, 'broker', 'cluster.json'), 'utf8'));
-  const manifest = { version: 1, takenAtMs: stoppedAtMs, broker, lastIndexes: [0, 0], files };
+  // The store of a stopped broker is not ahead of its log.
+  const lastIndexes = [Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER];
+  const manifest = { version: 1, takenAtMs: stoppedAtMs, broker, lastIndexes, files };
   writeFileSync(join(snapshot, 'snapshot.json'), JSON.stringify(manifest));
   return snapshot;
 }
@@ -75,9 +81,8 @@ for (const { release, tags } of RELEASES) {
     async () => {
       const fixture = await openFixture(id);
       const starters = await planBrokers({ main, data: fixture.data, count: 3 });
-      const brokers = await Promise.all(
-        starters.slice(0, 2).map((start) => start('--offline-after-ms', '3s')),
-      );
+      const flags = [...(await serveSettings(fixture)), '--offline-after-ms', '3000'];
+      const brokers = await Promise.all(starters.slice(0, 2).map((start) => start(...flags)));
       const first = brokers[0] as ChildApp;
       for (const broker of brokers) await expectServing(broker, fixture);
       expect(await clusterAt(first)).toMatchObject({ version: CLUSTER_VERSION_MIN });
@@ -92,10 +97,16 @@ for (const { release, tags } of RELEASES) {
   test(`${release}: a lone survivor is not ready until it is recovered`, { tags }, async () => {
     const fixture = await openFixture(id);
     const [start] = await planBrokers({ main, data: fixture.data, count: 3 });
-    const broker = (await start?.('--offline-after-ms', '1s')) as ChildApp;
+    const broker = (await start?.(
+      ...(await serveSettings(fixture)),
+      '--offline-after-ms',
+      '1000',
+    )) as ChildApp;
     const readiness = await fetch(`${broker.http}/readyz`);
     expect(readiness.status).toBe(503);
     expect(await readiness.text()).toContain('the cluster must migrate');
+    const readPlan = () => request(`${broker.http}/api/v1/recovery`, 'GET');
+    await expect.poll(readPlan, WAIT).toMatchObject({ isClusterStuck: true });
     await runCli(broker.http, 'recover', '--unsafe');
     await pollVersion(broker).toBe(CLUSTER_VERSION);
     await expectServing(broker, fixture);
@@ -104,7 +115,8 @@ for (const { release, tags } of RELEASES) {
   test(`${release}: a restored snapshot serves, although it lists absent members`, { tags }, async () => {
     const fixture = await openFixture({ ...id, stop: 'clean' });
     const folders = ['--restore', saveSnapshot(fixture), '--data-dir', join(fixture.folder, 'restored')];
-    const broker = await ChildApp.start({ main, args: ['--http-port', '0', '--grpc-port', '0', ...folders] });
+    const args = ['--http-port', '0', '--grpc-port', '0', ...folders, ...(await serveSettings(fixture))];
+    const broker = await ChildApp.start({ main, args });
     await expectServing(broker, fixture);
     await pollVersion(broker).toBe(CLUSTER_VERSION);
   });

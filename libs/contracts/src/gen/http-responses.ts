@@ -183,7 +183,7 @@ export interface BrokerResponses {
   };
   readonly getCluster: {
     readonly id: string;
-    /** Cluster version, which gates new formats; an operator raises it */
+    /** Cluster version, which gates new formats */
     readonly version: number;
     /** True during the first start of a cluster, until its brokers have elected their leaders */
     readonly isForming?: boolean;
@@ -211,7 +211,7 @@ export interface BrokerResponses {
     readonly members: ReadonlyArray<{
       /** Broker id, stored in its data directory */
       readonly id: string;
-      /** Process name, with a suffix if several members share it; from cluster version 8 */
+      /** Process name, with a suffix if several members share it */
       readonly name?: string;
       /** active, leaving or down */
       readonly state: string;
@@ -423,7 +423,7 @@ export interface BrokerResponses {
       readonly lastIndex: number;
       /** Time of the last applied entry, Unix milliseconds */
       readonly lastMs: number;
-      /** The survivor with the longest log; from cluster version 7 */
+      /** The survivor with the longest log */
       readonly broker?: string;
     }>;
     /** Partitions that no survivor holds */
@@ -447,7 +447,7 @@ export interface BrokerResponses {
       readonly lastIndex: number;
       /** Time of the last applied entry, Unix milliseconds */
       readonly lastMs: number;
-      /** The survivor with the longest log; from cluster version 7 */
+      /** The survivor with the longest log */
       readonly broker?: string;
     }>;
     /** Partitions that no survivor holds */
@@ -480,7 +480,6 @@ export interface BrokerResponses {
       };
       /** How the elected replica is worse than a standby */
       readonly problem?: "late" | "targets_down" | "series_missing";
-      /** Empty before cluster version 9 */
       readonly replicas: ReadonlyArray<{
         readonly name: string;
         /** The last recorded request, in Unix milliseconds */

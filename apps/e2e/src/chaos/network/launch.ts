@@ -8,21 +8,17 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { ensureConsul, ensureRedis } from '../../../../../tools/services/index.mjs';
 import { Namespaces } from '../../cluster/namespaces.ts';
+import { obtainRelease } from '../release.ts';
 import { BOTH_STORES, type ScenarioFlags, type Scenario } from '../scenario.ts';
 import type { Trial } from '../trial.ts';
-import { buildBroker, bundleApp } from '../upgrade.ts';
-import { bundleIn } from './deployment.ts';
 import { SWITCH } from './lan.ts';
 import { selectParts } from './parts.ts';
 import { MACHINES, VARIANTS, type Machine, type Plan } from './plan.ts';
 
-/** Release 0.3.0. */
-const RELEASE_COMMIT = '02088004';
-const APPS = ['broker', 'visualization-gateway', 'config-sync', 'agent', 'cli'];
 /** The old agent and the old gateway start on a new broker, and a new agent starts on the old broker. */
 const OLD_IN_MIX: readonly Machine[] = ['b2', 'g2', 'a1'];
 /** The Debian package of each program. */
@@ -129,20 +125,4 @@ async function findBackends(): Promise<Plan['backends']> {
   const consul = await ensureConsul();
   if (consul.reason !== undefined) throw new Error(consul.reason);
   return { redis: redis.path, consul: consul.path };
-}
-
-/** @returns a checkout with the bundles of the previous release. */
-export function obtainRelease(trial: Trial, built: string | undefined, commit = RELEASE_COMMIT): string {
-  if (built === undefined) {
-    trial.say(`building release ${commit}`);
-    const checkout = join(trial.folder, 'release');
-    buildBroker(commit, checkout);
-    for (const app of APPS.slice(1)) bundleApp(checkout, app);
-    return checkout;
-  }
-  const checkout = resolve(process.env['INIT_CWD'] ?? '', built);
-  const missing = APPS.map((app) => bundleIn(checkout, app)).find((bundle) => !existsSync(bundle));
-  if (missing !== undefined)
-    throw new Error(`cannot use --release-dir: ${missing} is missing; run "node tools/build.mjs" there`);
-  return checkout;
 }

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { buildBroker } from '../../chaos/upgrade.ts';
+import { buildBroker } from '../../chaos/release.ts';
 import { startEndpoint, type Endpoint } from '../local-machine.suite.ts';
 import { ApiServer } from './api-server.suite.ts';
 import { LocalCluster } from './local-cluster.suite.ts';

@@ -56,15 +56,14 @@ export class ClusterTests {
   async #testPeer(peer: Peer, name: string): Promise<readonly ProcessTest[]> {
     const process = `broker/${peer.name ?? peer.id}`;
     try {
-      const { results, tests } = await this.options.callPeer(peer.addresses.grpc, {
+      const { tests } = await this.options.callPeer(peer.addresses.grpc, {
         name,
         isLocal: true,
         scope: 'broker',
       });
-      return tests?.processes ?? [{ process, results, digests: {} }];
+      return tests?.processes ?? [];
     } catch (error) {
-      const { reason, detail } = toFault(error);
-      return [untested(process, reason === 'receiver_unknown' ? 'it lacks the receivers' : detail)];
+      return [untested(process, toFault(error).detail)];
     }
   }
 }

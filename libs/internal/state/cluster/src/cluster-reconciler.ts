@@ -3,7 +3,7 @@
  * partition's leader moves its Raft group towards the partition map.
  *
  * 1. Each step depends only on the current state, so any broker can resume another's work.
- * 2. Groups follow the recorded copies: see partition-mover.ts. Nothing moves before the cluster has migrated.
+ * 2. Groups follow the recorded copies: see partition-mover.ts. Nothing moves before the migration.
  * 3. While every member holds every partition, partitions move one at a time, and a member that lags in any
  *    partition gets neither a vote nor leadership, because it would add latency.
  * 4. A promotion is recorded in the control group before it happens. Only members without a vote may be

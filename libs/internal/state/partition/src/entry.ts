@@ -119,25 +119,17 @@ export interface ControlBodies {
   readonly trim: TrimLog;
   /** Sets the partition's time to the entry's time, even if that is earlier than the previous entry's. */
   readonly clock: Readonly<Record<string, never>>;
-}
-export type ControlKind = keyof ControlBodies;
-
-/** Adds the kinds of cluster version 9. New members of `ControlBodies` would break its implementations. */
-export interface EntryBodies extends ControlBodies {
   readonly 'delete-series': DeleteSeries;
   /** Makes the stores apply the series deletions of this many waiting hosts. */
   readonly 'deletion-step': { readonly hosts: number };
   readonly catalogue: CatalogueEntry;
-}
-
-/** Adds the kinds since cluster version 10. It is internal, so it may gain members. */
-export interface AllEntryBodies extends EntryBodies {
   readonly retention: RetentionEntry;
   readonly retire: RetireHost;
   readonly 'refill-claim': RefillRange;
   /** Drops the former routes, if the current routes still date from the log index `since`. */
   readonly detach: { readonly since: number };
 }
+export type ControlKind = keyof ControlBodies;
 
 export type Entry =
   | {
@@ -157,12 +149,12 @@ export type Entry =
       readonly block: Block;
     }
   | {
-      readonly [K in keyof AllEntryBodies]: {
+      readonly [K in ControlKind]: {
         readonly kind: K;
         readonly timeMs: number;
-        readonly body: AllEntryBodies[K];
+        readonly body: ControlBodies[K];
       };
-    }[keyof AllEntryBodies];
+    }[ControlKind];
 
 const VERSION = 2;
 const KINDS = [
@@ -243,13 +235,7 @@ function blockAfterHeader(
 }
 
 /** Encodes a control entry. `timeMs` is the leader's time. */
-export function controlEntry<K extends ControlKind>(kind: K, body: ControlBodies[K], timeMs: number): Buffer;
-export function controlEntry<K extends keyof AllEntryBodies>(
-  kind: K,
-  body: AllEntryBodies[K],
-  timeMs: number,
-): Buffer;
-export function controlEntry(kind: keyof AllEntryBodies, body: object, timeMs: number): Buffer {
+export function controlEntry<K extends ControlKind>(kind: K, body: ControlBodies[K], timeMs: number): Buffer {
   return entryOf(kind, Buffer.from(JSON.stringify(body)), timeMs);
 }
 

@@ -23,7 +23,6 @@ export {
   readEntry,
   refillEntry,
   reportsEntry,
-  type AllEntryBodies,
   type ControlBodies,
   type ControlKind,
   type DeleteHosts,

@@ -18,7 +18,8 @@ import {
   gatheredEntry,
   PERIODS_MAX,
   roundReports,
-  type AllEntryBodies,
+  type ControlBodies,
+  type ControlKind,
   type PartitionSettings,
   type PartitionState,
   type SampleGroup,
@@ -144,7 +145,7 @@ export class Leader {
     return this.submissions.submit(selection);
   }
 
-  propose<K extends keyof AllEntryBodies>(kind: K, body: AllEntryBodies[K]): Promise<number> {
+  propose<K extends ControlKind>(kind: K, body: ControlBodies[K]): Promise<number> {
     const { log, clock } = this.#options;
     return log.propose(controlEntry(kind, body, clock.nowMs()), true);
   }

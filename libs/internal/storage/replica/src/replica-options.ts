@@ -26,7 +26,6 @@ export interface ReplicaOptions {
   /** Returns the target of another cluster that the routes name. Used only if the main target is shared. */
   readonly otherTarget?: (cluster: string) => Target;
   readonly maskTarget?: TargetsOptions['maskTarget'];
-  readonly localWatermarks?: TargetsOptions['localWatermarks'];
   /** Shared by the partitions of a process. */
   readonly cache: EntryCache;
   /** Calls `run` at the end of the event-loop tick, like `setImmediate`. */

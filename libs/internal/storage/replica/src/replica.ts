@@ -66,7 +66,6 @@ export class PartitionReplica {
       main: target,
       others: otherTarget,
       maskTarget: options.maskTarget,
-      localWatermarks: options.localWatermarks,
       nowMs: () => this.certainMs,
       batchTimeMs: () => leadership.agreedMs,
       formerRetentionAt: (acceptedMs) => findFormerRetention(options, acceptedMs),

@@ -104,8 +104,6 @@ export interface ChunkReader {
 
 /** The samples of imported series. {@link ReportWriter.forget} also deletes a host's samples. */
 export interface SampleStore {
-  /** Set for a target that cannot write samples. */
-  readonly isReadOnly?: boolean | undefined;
   /** Writes samples idempotently, and rejects as {@link ReportWriter.write} does. */
   write(hosts: readonly HostSeries[], options: TargetWrite): Promise<SampleCounts>;
   /** Returns a bounded part of a host's pages, undecoded. */
@@ -114,8 +112,6 @@ export interface SampleStore {
 
 /** The per-window summaries of a partition's packed history. Times are Unix seconds. */
 export interface SummaryStore {
-  /** Set for a target that cannot merge rollups. */
-  readonly refusesMerges?: boolean | undefined;
   readonly windowSeconds: number;
   /** Returns the windows in `windows` that have no summary. */
   missing(windows: readonly number[]): Promise<number[]>;

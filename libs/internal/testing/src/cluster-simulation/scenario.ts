@@ -18,7 +18,7 @@ export interface Scenario {
   readonly membersMax: number;
   /** The number of zones; 0 if brokers have no zone. */
   readonly zones: number;
-  /** If true, the cluster has the oldest version, in which every broker has every partition. It must migrate. */
+  /** If true, the cluster migrates from the oldest version, in which every broker has every partition. */
   readonly isOld: boolean;
   /** If true, the last bootstrap member never starts, so it never announces an upgrade. */
   readonly hasDeadFounder: boolean;

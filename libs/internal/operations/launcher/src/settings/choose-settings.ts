@@ -27,7 +27,7 @@ const SETTING_VARIABLES: Readonly<Partial<Record<SettingName, string>>> = {
 const REMEMBERED: ReadonlySet<string> = new Set(['single', 'brokers', 'with-services']);
 /** These belong to the CLI, or to one start. */
 const UNSAVED_VARIABLES =
-  /^RINGWATCH_(BROKER|GATEWAY|CERTIFICATES|TOKEN_FILE|CLI_ACCESS|CONFIG|RESTORE|HOLD_VERSION|JOIN_TOKEN|TEST_.*)$/;
+  /^RINGWATCH_(BROKER|GATEWAY|CERTIFICATES|TOKEN_FILE|CLI_ACCESS|CONFIG|RESTORE|JOIN_TOKEN|TEST_.*)$/;
 const PATH_VARIABLES = /^RINGWATCH_.*_(FILE|DIR)$/;
 const PATHS = ['receivers', 'prometheus-config'] as const;
 
@@ -70,6 +70,7 @@ export function listUnsavedSettings(given: Settings, data: string, cwd: string):
 
 function isSaved(name: string): boolean {
   if (!isVariableName(name)) return isSettingName(name) && !REMEMBERED.has(name);
+  if (name === 'RINGWATCH_HOLD_VERSION') return false;
   return !UNSAVED_VARIABLES.test(name) && !Object.values(SETTING_VARIABLES).includes(name);
 }
 

@@ -24,7 +24,7 @@ export async function finaliseHint(
   const { version = CLUSTER_VERSION, members = [] } = (response ?? {}) as Partial<ClusterVersion>;
   const isHeld = holdsVersion || members.some((member) => member.holdsVersion);
   if (version >= CLUSTER_VERSION || !isHeld) return undefined;
-  return `  The cluster is held at version ${version}, so that you can roll back. When this release works well, run:
+  return `  The cluster is held at version ${version}, for a rollback. When this release works well, run:
 
     npx ringwatch ${target} finalise
 `;

@@ -6,14 +6,13 @@
  */
 import { migrateCluster, needsMigration } from '@ringwatch/cluster';
 import { sleep, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
-import { hasLostQuorum } from '../recovery/force-quorum.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { OtherBrokers } from './other-brokers.ts';
 import { outdatedPeerFault } from './outdated-peer.ts';
 
 export interface VersionMigrationOptions {
   readonly others: OtherBrokers;
-  /** A member without a heartbeat for this long counts as lost. */
+  /** The time after which absent members count as lost. */
   readonly offlineMs: number;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -25,8 +24,8 @@ const RETRY_MS = 100;
 const LOG_EVERY_MS = 5_000;
 
 /**
- * Resolves when the cluster has migrated, or when its control group has lost its quorum. The start must
- * continue then, because `ringwatch recover` needs the listeners. The reconciliation migrates later.
+ * Resolves when the cluster has migrated, or when its control group has had no quorum for `offlineMs`. The
+ * start must continue then, because `ringwatch recover` needs the listeners. The reconciler migrates later.
  */
 export async function awaitMigration(control: ControlGroup, options: VersionMigrationOptions): Promise<void> {
   const { others, clock, logger, onRefused } = options;
@@ -38,9 +37,10 @@ export async function awaitMigration(control: ControlGroup, options: VersionMigr
   });
   // The log may name members that the first greeting did not reach.
   await others.greetAll();
+  const untilMs = clock.monotonicMs() + options.offlineMs;
   let loggedMs = clock.monotonicMs();
   while (needsMigration(control.state)) {
-    if (isQuorumLost(control, options)) {
+    if (clock.monotonicMs() > untilMs) {
       const remedy = 'start the other brokers, or run "ringwatch recover" if they are lost';
       return logger.warn({ from }, `cannot migrate the cluster without a majority of its brokers; ${remedy}`);
     }
@@ -52,11 +52,4 @@ export async function awaitMigration(control: ControlGroup, options: VersionMigr
     await sleep(clock, RETRY_MS);
   }
   logger.info({ from, to: control.state.clusterVersion }, 'migrated the cluster');
-}
-
-function isQuorumLost({ state, group }: ControlGroup, options: VersionMigrationOptions): boolean {
-  const { silentMs } = options.others;
-  const lost = state.members.values().filter(({ id }) => (silentMs[id] ?? 0) >= options.offlineMs);
-  const nodes = new Set(lost.map(({ nodeId }) => nodeId));
-  return hasLostQuorum(group.members?.voters ?? [], (node) => nodes.has(node));
 }

@@ -51,7 +51,11 @@ const WAIT_MS = 10_000;
 const POLL_EVERY_MS = 50;
 
 export class Recovery {
-  constructor(private readonly options: RecoveryOptions) {}
+  readonly #startedMs: number;
+
+  constructor(private readonly options: RecoveryOptions) {
+    this.#startedMs = options.clock.monotonicMs();
+  }
 
   /** Returns the groups without a quorum, and the last log position from which each would continue. */
   async plan(): Promise<RecoveryPlan> {
@@ -205,9 +209,12 @@ export class Recovery {
 
   /** Returns the ids of the lost members. */
   #gone(): string[] {
-    const { control, others, offlineMs } = this.options;
+    const { control, others, offlineMs, clock, nodeId } = this.options;
     const { silentMs } = others;
-    return [...control.state.members.keys()].filter((id) => (silentMs[id] ?? 0) >= offlineMs);
+    // The silence of a founder is not measured until a control entry is applied, which may need a quorum.
+    const runningMs = clock.monotonicMs() - this.#startedMs;
+    const peers = [...control.state.members.values()].filter((member) => member.nodeId !== nodeId);
+    return peers.map(({ id }) => id).filter((id) => (silentMs[id] ?? runningMs) >= offlineMs);
   }
 
   #isAmong(ids: readonly string[]): IsLost {

@@ -76,7 +76,6 @@ export function maskTarget(target: HistoryTarget, source: MaskSource): HistoryTa
       },
     },
     samples: samples && {
-      isReadOnly: samples.isReadOnly,
       write: (...request) => samples.write(...request),
       pages(hostId, range) {
         const mask = maskOf(source, hostId, 'imported');
@@ -213,7 +212,7 @@ function maskSampleRollups(rollups: SampleRollupStore, source: MaskSource): Samp
 
 /** A window summary has the rows of many hosts, so it counts as missing. Queries then read the reports. */
 function maskSummaries(summaries: SummaryStore, source: MaskSource): SummaryStore {
-  const { windowSeconds, refusesMerges } = summaries;
+  const { windowSeconds } = summaries;
   const hourlyMaskOf = (hostId: string): Mask | undefined =>
     maskOf(source, hostId, 'reported')?.widenToHours();
   const findTouched = (starts: readonly number[], seconds: number): ReadonlySet<number> => {
@@ -242,7 +241,6 @@ function maskSummaries(summaries: SummaryStore, source: MaskSource): SummaryStor
     return mask === undefined ? stored : stored.flatMap((hour) => mask.summary(hour, hour.start) ?? []);
   };
   return {
-    refusesMerges,
     windowSeconds,
     hours,
     invalidate: (windows) => summaries.invalidate(windows),

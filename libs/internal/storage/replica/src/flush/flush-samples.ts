@@ -21,7 +21,6 @@ export async function flushSamples(
 ): Promise<void> {
   const first = entries.find(({ entry }) => entry.kind === 'samples');
   if (first === undefined || samples === undefined || target.samples === undefined) return;
-  if (target.samples.isReadOnly) return;
   const { state, takes } = samples;
   const byHost = new Map<HostRecord, LoggedGroup[]>();
   for (const entry of entries) {

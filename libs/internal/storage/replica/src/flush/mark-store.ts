@@ -15,19 +15,13 @@ export interface MarkStore {
 }
 
 /** A local target never fails over, so it needs no watermark. */
-const NO_WATERMARKS: Watermarks = { readWatermark: async () => undefined, keepWatermark: () => true };
-
-export function localMarkStore(
-  target: LocalMarks,
-  logId: string,
-  watermarks: Watermarks = NO_WATERMARKS,
-): MarkStore {
+export function localMarkStore(target: LocalMarks, logId: string): MarkStore {
   return {
     recall: () => target.recall(logId),
     remember: async (mark) => target.remember(logId, mark),
     onFlushed: (mark) => target.remember(logId, mark),
-    readWatermark: (name) => watermarks.readWatermark(name),
-    keepWatermark: (name, index) => watermarks.keepWatermark(name, index),
+    readWatermark: async () => undefined,
+    keepWatermark: () => true,
   };
 }
 

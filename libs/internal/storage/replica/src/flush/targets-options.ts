@@ -7,7 +7,7 @@ import type { FormerRetention } from './accepted-retention.ts';
 import type { CarrierOptions } from './carry.ts';
 import type { RefusedReports } from './refused-reports.ts';
 import type { StoreOutages } from './store-outages.ts';
-import type { Target, HistoryTarget, Watermarks } from '../target.ts';
+import type { Target, HistoryTarget } from '../target.ts';
 import type { MaskSource } from '../deletion/masked-target.ts';
 
 export interface TargetsOptions {
@@ -22,8 +22,6 @@ export interface TargetsOptions {
   readonly others?: ((tier: string) => Target) | undefined;
   /** Hides pending series deletions in the reads of a target. Default: `maskTarget`. */
   readonly maskTarget?: ((target: Target, source: MaskSource) => HistoryTarget) | undefined;
-  /** For a local target that stores a watermark beside its marks. */
-  readonly localWatermarks?: Watermarks | undefined;
   readonly retained: RetainedLog;
   readonly refused: RefusedReports;
   /** The time by which stored reports expire, Unix milliseconds. */

@@ -201,10 +201,7 @@ export class Targets {
   /** True if the host's current route has a target for samples. */
   storesSamples(hostId: string): boolean {
     const tiers = this.isShared ? this.#options.state.routes.tiersAt(hostId, Infinity) : [MAIN_CLUSTER];
-    return tiers.some((tier) => {
-      const { samples } = this.targetOf(tier);
-      return samples !== undefined && !samples.isReadOnly;
-    });
+    return tiers.some((tier) => this.targetOf(tier).samples !== undefined);
   }
 
   /** Returns a cluster's backlog as a fraction of its log share. Above 1, it exceeds the share. */
@@ -425,8 +422,8 @@ export class Targets {
   }
 
   #markStoreOf(tier: string): MarkStore {
-    const { state, logId, main, localWatermarks } = this.#options;
-    if (main.scope === 'local') return localMarkStore(main, logId, localWatermarks);
+    const { state, logId, main } = this.#options;
+    if (main.scope === 'local') return localMarkStore(main, logId);
     // The scope of the main target applies to all tiers.
     const target = this.targetOf(tier) as typeof main;
     const id = this.#idOf(tier);

@@ -124,7 +124,7 @@ export class HostRollups {
     }
     const history = this.options
       .historiesOf(hostId)
-      .findLast(({ target: { summaries } }) => summaries !== undefined && !summaries.refusesMerges);
+      .findLast(({ target: { summaries } }) => summaries !== undefined);
     const name = JSON.stringify(hostId);
     if (history === undefined) {
       const detail = `host ${name} has no packed history to hold rollups; change the layout of its route`;
