@@ -55,12 +55,9 @@ const sharedFrames = new WeakMap<Buffer, Buffer>();
 
 /** The WebSocket frame of a text that many viewers receive. It is built once, and needs one plain write. */
 function sharedFrameOf(text: Buffer): Buffer {
-  let frame = sharedFrames.get(text);
-  if (frame === undefined) {
-    frame = Buffer.concat(Sender.frame(text, { fin: true, opcode: TEXT_OPCODE }));
-    sharedFrames.set(text, frame);
-  }
-  return frame;
+  return sharedFrames.getOrInsertComputed(text, () =>
+    Buffer.concat(Sender.frame(text, { fin: true, opcode: TEXT_OPCODE })),
+  );
 }
 
 class SocketViewer implements Viewer {

@@ -108,9 +108,7 @@ export class LaneRouter {
       const partition = partitionOf(report.hostId, partitionCount);
       this.#used.add(partition);
       const lane = lanes.get(partition) ?? this.#fallback;
-      const part = parts.get(lane);
-      if (part === undefined) parts.set(lane, [report]);
-      else part.push(report);
+      parts.getOrInsert(lane, []).push(report);
     }
     this.#isStale ||= this.#used.size > usedBefore;
     return parts;

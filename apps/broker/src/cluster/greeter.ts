@@ -117,8 +117,7 @@ export class Greeter implements GreetingClient {
   }
 
   async #send<T>(address: string, pattern: string, message: object, timeoutMs: number): Promise<T> {
-    const contact = this.#contacts.get(address) ?? contactAt(address, this.certificates);
-    this.#contacts.set(address, contact);
+    const contact = this.#contacts.getOrInsertComputed(address, () => contactAt(address, this.certificates));
     contact.requestsInFlight++;
     try {
       return await firstValueFrom(contact.client.send<T>(pattern, message).pipe(timeout(timeoutMs)));

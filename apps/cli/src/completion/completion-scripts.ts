@@ -11,9 +11,8 @@ function toEntries(table: CompletionTable, format: (candidate: Candidate) => str
   const entries = new Map<string, Entry>();
   for (const [key, candidates] of table) {
     const items = candidates.map(format);
-    const entry = entries.get(items.join(' ')) ?? { keys: [], items };
+    const entry = entries.getOrInsertComputed(items.join(' '), () => ({ keys: [], items }));
     entry.keys.push(key);
-    entries.set(items.join(' '), entry);
   }
   return [...entries.values()];
 }

@@ -30,18 +30,15 @@ export function listCopyWarnings(
   for (const rule of stored) {
     const owner = rule.value.file;
     if (owner === undefined || scope.isImported(owner) || replaced.has(rule.key)) continue;
-    const rules = namesakes.get(identify(rule)) ?? [];
-    rules.push({ key: rule.key, owner });
-    namesakes.set(identify(rule), rules);
+    namesakes.getOrInsert(identify(rule), []).push({ key: rule.key, owner });
   }
   const overlaps = new Map<string, Overlap>();
   for (const rule of plan.rules.filter(({ action }) => action === 'created')) {
     const { file } = rule.source;
     for (const { key, owner } of namesakes.get(identify(rule)) ?? []) {
       const pair = JSON.stringify([file, owner]);
-      const overlap = overlaps.get(pair) ?? { file, owner, keys: new Set() };
+      const overlap = overlaps.getOrInsertComputed(pair, () => ({ file, owner, keys: new Set() }));
       overlap.keys.add(key);
-      overlaps.set(pair, overlap);
     }
   }
   return Array.from(overlaps.values(), (overlap) => formatWarning(overlap, scope));

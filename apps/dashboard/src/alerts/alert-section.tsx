@@ -29,7 +29,7 @@ const CHARTS_MAX = 2;
 const NAMED_HOSTS_MAX = 4;
 
 export function AlertSection({ title, alerts, route }: SectionProps): JSX.Element | null {
-  const groups = groupByRule(alerts);
+  const groups = Map.groupBy(alerts, ({ rule }) => JSON.stringify([rule.name, rule.labels]));
   const { shown, more } = usePages([...groups], FIRST_GROUPS, 'rules');
   if (groups.size === 0) return null;
   const isSearched = groups.size === 1 && (route.find !== '' || route.host !== undefined);
@@ -93,17 +93,6 @@ function AlertGroup({ alerts, route, startsOpen }: GroupProps): JSX.Element {
       {isOpen && more}
     </li>
   );
-}
-
-function groupByRule(alerts: readonly ActiveAlert[]): Map<string, ActiveAlert[]> {
-  const groups = new Map<string, ActiveAlert[]>();
-  for (const alert of alerts) {
-    const key = JSON.stringify([alert.rule.name, alert.rule.labels]);
-    const members = groups.get(key) ?? [];
-    members.push(alert);
-    groups.set(key, members);
-  }
-  return groups;
 }
 
 /** Labels such as `team` tell rules of one name apart. */

@@ -91,8 +91,7 @@ export class DashboardClient {
   #clientsOf(method: Method): UnaryClients {
     const { credentials } = this;
     const options = { package: PACKAGE, packageDefinition, service: 'DashboardService', method, credentials };
-    const clients = this.#clients.get(method) ?? new UnaryClients(options);
-    this.#clients.set(method, clients);
+    const clients = this.#clients.getOrInsertComputed(method, () => new UnaryClients(options));
     return clients;
   }
 }

@@ -76,8 +76,7 @@ export class ConsumerTable {
     const byState = new Map<string, readonly string[]>();
     const missing = (reported: FamilyVersion): readonly string[] => {
       const key = JSON.stringify(reported);
-      const ids = byState.get(key) ?? missingChanges(reported, documents);
-      byState.set(key, ids);
+      const ids = byState.getOrInsertComputed(key, () => missingChanges(reported, documents));
       return ids;
     };
     return [...this.#entries]

@@ -197,9 +197,7 @@ export class Draft {
     for (const [key, { document }] of await this.stored(family)) {
       const target = targetOf(reference, document?.text);
       if (target === undefined || changed.has(idOf({ family, key }))) continue;
-      const routes = users.get(target) ?? [];
-      routes.push(key);
-      users.set(target, routes);
+      users.getOrInsert(target, []).push(key);
     }
     return users;
   }

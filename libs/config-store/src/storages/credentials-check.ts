@@ -20,8 +20,7 @@ export function credentialsCheck(
     const usersByName = new Map<string, string[]>();
     for (const { family, key, value } of families.flatMap((one) => reader.list(one))) {
       if (value?.credentials === undefined) continue;
-      const users = usersByName.get(value.credentials) ?? [];
-      usersByName.set(value.credentials, users);
+      const users = usersByName.getOrInsert(value.credentials, []);
       users.push(`${family}/${key}`);
     }
     const problems = [...usersByName].flatMap(([name, users]) => {

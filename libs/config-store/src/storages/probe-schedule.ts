@@ -50,8 +50,7 @@ export class ProbeSchedule {
     for (const [id, state] of this.#endpoints) {
       if (state.dueAtMs > nowMs) continue;
       state.dueAtMs = Infinity;
-      const group = this.#groups.get(state.health?.status) ?? new Semaphore(PROBES_MAX);
-      this.#groups.set(state.health?.status, group);
+      const group = this.#groups.getOrInsertComputed(state.health?.status, () => new Semaphore(PROBES_MAX));
       void group.run(() => this.#probeOnce(id, state));
     }
   }

@@ -131,7 +131,6 @@ export function createdBy(changes: readonly Change[]): number {
 const keyCounts = new WeakMap<KvStore, SingleFlight<number>>();
 
 function countKeys(kv: KvStore, family: Family): Promise<number> {
-  const counts = keyCounts.get(kv) ?? new SingleFlight<number>();
-  keyCounts.set(kv, counts);
+  const counts = keyCounts.getOrInsertComputed(kv, () => new SingleFlight<number>());
   return counts.run(family, async () => (await listFamily(kv, family)).entries.length);
 }

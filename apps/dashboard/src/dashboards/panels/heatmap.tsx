@@ -1,5 +1,4 @@
 /** The heatmap of classic histograms has one row per bucket. The panel's unit is that of the bounds. */
-import { groupBy } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import type { Column } from '../../chart/columns.ts';
 import { timesOf } from '../../chart/query-steps.ts';
@@ -28,11 +27,13 @@ export function Heatmap(props: ChartProps): JSX.Element {
 /** Adds up the buckets that several histograms have in common. */
 function bucketsOf({ panel, series, steps }: ChartProps): { name: string; column: Column }[] {
   const times = timesOf(steps);
-  const buckets = [...groupBy(series, ({ labels, name }) => labels?.['le'] ?? name)].map(([key, members]) => {
-    const bound = Number(key.replace(/Inf$/, 'Infinity'));
-    const name = Number.isNaN(bound) ? shownText(key) : formatNumber(bound, panel.style ?? {});
-    const column = times.map((_, at) => members.reduce((sum, member) => sum + (member.column[at] ?? 0), 0));
-    return { name, bound, column };
-  });
+  const buckets = [...Map.groupBy(series, ({ labels, name }) => labels?.['le'] ?? name)].map(
+    ([key, members]) => {
+      const bound = Number(key.replace(/Inf$/, 'Infinity'));
+      const name = Number.isNaN(bound) ? shownText(key) : formatNumber(bound, panel.style ?? {});
+      const column = times.map((_, at) => members.reduce((sum, member) => sum + (member.column[at] ?? 0), 0));
+      return { name, bound, column };
+    },
+  );
   return buckets.sort((a, b) => a.bound - b.bound || 0);
 }

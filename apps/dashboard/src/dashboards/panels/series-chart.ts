@@ -1,5 +1,5 @@
 /** Converts styled series to the shape and the points of a plot. */
-import { boundsOf, groupBy, thresholdsOf, unitScaleOf, type Style } from '@ringwatch/dashboards';
+import { boundsOf, thresholdsOf, unitScaleOf, type Style } from '@ringwatch/dashboards';
 import type { ChartPoints, ChartShape, SeriesShape } from '../../chart/chart-shape.ts';
 import type { Column } from '../../chart/columns.ts';
 import type { Steps } from '../../chart/prometheus-api.ts';
@@ -70,11 +70,11 @@ export function chartOf(
   steps: Steps,
 ): { shape: ChartShape; points: ChartPoints } {
   const times = timesOf(steps);
-  const stacks = groupBy(all.filter(stackKeyOf).map(withFilledGaps), stackKeyOf);
+  const stacks = Map.groupBy(all.filter(stackKeyOf).map(withFilledGaps), stackKeyOf);
   const totals = new Map([...stacks].map(([key, members]) => [key, totalOf(members, times)]));
   const leftFirst = lines.toSorted((a, b) => Number(a.style.rightAxis ?? 0) - Number(b.style.rightAxis ?? 0));
-  const byAxis = groupBy(leftFirst, axisKeyOf);
-  const layers = groupBy(lines, stackKeyOf);
+  const byAxis = Map.groupBy(leftFirst, axisKeyOf);
+  const layers = Map.groupBy(lines, stackKeyOf);
   const axisKeys = [...byAxis.keys()];
   const styles = [...byAxis.values()].map(sharedAxisStyle);
   const series = lines.map((line): SeriesShape => ({

@@ -1,5 +1,5 @@
 /** A state timeline or a status history: one row per series, coloured by its state. */
-import { boundsOf, groupBy } from '@ringwatch/dashboards';
+import { boundsOf } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { ChartShape } from '../../chart/chart-shape.ts';
@@ -28,7 +28,7 @@ const ROW_MARGIN = 0.07;
 export function Timeline(props: ChartProps): JSX.Element {
   const { panel, series, span, steps, hosts } = props;
   const rows = useMemo(() => buildRows(series.slice(0, ROWS_MAX)), [series, palette.value]);
-  const states = groupBy(
+  const states = Map.groupBy(
     rows.flatMap(({ periods }) => periods),
     ({ text, colour }) => `${text} ${colour}`,
   );
@@ -100,7 +100,7 @@ function describeStep(rows: readonly StateRow[], step: number): TooltipLine[] {
       },
     ];
   });
-  const groups = [...groupBy(lines, ({ colour }) => colour).values()];
+  const groups = [...Map.groupBy(lines, ({ colour }) => colour).values()];
   return groups.sort((a, b) => a.length - b.length).flat();
 }
 
@@ -111,7 +111,7 @@ function countSteps(periods: readonly StatePeriod[]): number {
 function createPainter(rows: readonly StateRow[], { span, steps }: ChartProps): ChartShape['paint'] {
   const all = rows.flatMap(({ periods, style }, row) => periods.map((period) => ({ ...period, row, style })));
   // Rare colours are drawn last, so that a failure that is smaller than a pixel stays visible.
-  const layers = [...groupBy(all, ({ colour }) => colour).values()];
+  const layers = [...Map.groupBy(all, ({ colour }) => colour).values()];
   const ordered = layers.sort((a, b) => countSteps(b) - countSteps(a)).flat();
   return (chart, yOf) => {
     const { ctx } = chart;

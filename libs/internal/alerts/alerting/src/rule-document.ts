@@ -109,8 +109,7 @@ const describe = (problems: readonly RuleProblem[]): string =>
 
 /** Returns '' for a valid document. The result is cached. */
 export function describeProblems(document: RuleDocument): string {
-  const text = checked.get(document) ?? describe(problemsOf(document));
-  checked.set(document, text);
+  const text = checked.getOrInsertComputed(document, () => describe(problemsOf(document)));
   return text;
 }
 

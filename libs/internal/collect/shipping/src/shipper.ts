@@ -206,9 +206,8 @@ export class Shipper {
     const byReason = new Map<string, { fault: Fault; reports: Report[] }>();
     for (const { report, fault } of refusals) {
       this.counts.refused[fault.reason] = (this.counts.refused[fault.reason] ?? 0) + 1;
-      const same = byReason.get(fault.reason) ?? { fault, reports: [] };
+      const same = byReason.getOrInsertComputed(fault.reason, () => ({ fault, reports: [] }));
       same.reports.push(report);
-      byReason.set(fault.reason, same);
     }
     for (const { fault, reports } of byReason.values()) this.refusals.note(fault, reports);
   }

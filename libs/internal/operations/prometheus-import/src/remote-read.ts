@@ -82,8 +82,7 @@ export class RemoteReader {
     let bytes = 0;
     for await (const part of this.#readSpans(matchers, range)) {
       const id = identify(part);
-      const series = held.get(id) ?? { labels: part.labels, chunks: [] };
-      held.set(id, series);
+      const series = held.getOrInsertComputed(id, () => ({ labels: part.labels, chunks: [] }));
       if (part.hasHistograms) series.chunks.push({ encoding: HISTOGRAM_ENCODING, data: new Uint8Array() });
       for (const samples of splitSamples(part, CHUNK_SAMPLES)) {
         const data = encodeXorChunk(samples);

@@ -28,9 +28,7 @@ export class KnownMachines {
       const isKnown = this.#lookUpLocally(partition, hostId);
       if (isKnown === true) known.add(hostId);
       if (isKnown !== undefined) continue;
-      const members = uncached.get(partition) ?? [];
-      members.push(hostId);
-      uncached.set(partition, members);
+      uncached.getOrInsert(partition, []).push(hostId);
     }
     const lookups = Array.from(uncached, async ([partition, members]) => {
       for (let from = 0; from < members.length; from += HOSTS_PER_REQUEST) {

@@ -44,8 +44,7 @@ export async function filterForeignClaims(
     const target: Record<string, string | undefined> = instance ? { instance } : { host: label('host') };
     target['job'] = label('job');
     const id = JSON.stringify(target);
-    const claim = byTarget.get(id) ?? claimOf((name) => target[name], isInScope);
-    byTarget.set(id, claim);
+    const claim = byTarget.getOrInsertComputed(id, () => claimOf((name) => target[name], isInScope));
     return claim;
   };
   const claimed = hosts.map((host) => ({ host, claims: host.keys.map(claimOfKey) }));

@@ -79,8 +79,7 @@ export class SignedTokens {
     const { result, atMs } = this.#cached(key) ?? { result: undefined, atMs: Number.NEGATIVE_INFINITY };
     const ageMs = this.#clock.monotonicMs() - atMs;
     if (ageMs < REVERIFY_MS) return undefined;
-    const pending = this.#pending.get(key) ?? this.#verifyAndCache(key, token, issuers);
-    this.#pending.set(key, pending);
+    const pending = this.#pending.getOrInsertComputed(key, () => this.#verifyAndCache(key, token, issuers));
     const isValid = result !== undefined && !(result instanceof Fault) && ageMs < STALE_MS;
     return isValid ? undefined : pending;
   }
@@ -159,8 +158,7 @@ export class SignedTokens {
   }
 
   #keysAt(issuer: string, url: string): JWTVerifyGetKey {
-    const keys = this.#keys.get(`${issuer} ${url}`) ?? this.#createKeySet(issuer, url);
-    this.#keys.set(`${issuer} ${url}`, keys);
+    const keys = this.#keys.getOrInsertComputed(`${issuer} ${url}`, () => this.#createKeySet(issuer, url));
     return keys;
   }
 

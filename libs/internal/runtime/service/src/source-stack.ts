@@ -48,9 +48,7 @@ export class SourceStacks {
     const framesByUrl = new Map<string, Frame[]>();
     for (const [text, url = '', line, column] of stack.matchAll(POSITION)) {
       if (this.#positions.get(text) !== undefined) continue;
-      const frames = framesByUrl.get(url) ?? [];
-      frames.push({ text, line: Number(line) - 1, column: Number(column) - 1 });
-      framesByUrl.set(url, frames);
+      framesByUrl.getOrInsert(url, []).push({ text, line: Number(line) - 1, column: Number(column) - 1 });
     }
     for (const [url, frames] of framesByUrl) {
       const sourcePositions = findSourcePositions(url, frames);

@@ -106,8 +106,7 @@ function findNewestMs({ hosts, timeMs }: RetainingState): number {
 
 export function findRule(rules: RetentionRules, hostId: string): RetentionRule {
   const matching = rules.find((rule) => {
-    const matches = globs.get(rule) ?? compileGlob(rule.hosts);
-    globs.set(rule, matches);
+    const matches = globs.getOrInsertComputed(rule, () => compileGlob(rule.hosts));
     return matches(hostId);
   });
   return matching ?? (rules.at(-1) as RetentionRule);

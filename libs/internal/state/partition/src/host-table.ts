@@ -42,9 +42,7 @@ export class HostTable {
     const period = hasReports(host) ? Infinity : Math.floor((host.samples?.lastMs ?? 0) / PERIOD_MS);
     if (this.#periods.get(host) === period) return;
     this.#unindex(host);
-    const members = this.#byPeriod.get(period) ?? new Set();
-    members.add(host);
-    this.#byPeriod.set(period, members);
+    this.#byPeriod.getOrInsertComputed(period, () => new Set()).add(host);
     this.#periods.set(host, period);
   }
 

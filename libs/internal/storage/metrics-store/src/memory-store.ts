@@ -68,8 +68,7 @@ export class MemoryStore implements MetricsStore {
     if (leftMs <= 0) return 'expired';
     const stored = this.#alive(report.hostId, report.timestamp);
     if (stored !== undefined) return sameReport(stored, report) ? 'duplicate' : { kept: stored };
-    const ofHost = this.#reports.get(report.hostId) ?? new Map<number, Kept>();
-    this.#reports.set(report.hostId, ofHost);
+    const ofHost = this.#reports.getOrInsertComputed(report.hostId, () => new Map<number, Kept>());
     ofHost.set(report.timestamp, { report, expiresAtMs: this.clock.nowMs() + leftMs });
     this.#hosts.set(report.hostId, mergeHost(this.#hosts.get(report.hostId), report));
     return 'written';

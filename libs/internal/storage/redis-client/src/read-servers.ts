@@ -125,8 +125,7 @@ export class ReadServers {
     }
     return listed.map(({ host, port }) => {
       const name = `${host}:${port}`;
-      const replica = this.#replicas.get(name) ?? this.#connect({ host, port });
-      this.#replicas.set(name, replica);
+      const replica = this.#replicas.getOrInsertComputed(name, () => this.#connect({ host, port }));
       return [name, replica] as const;
     });
   }

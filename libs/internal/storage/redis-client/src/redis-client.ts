@@ -186,9 +186,7 @@ export class RedisClient {
     const replies = commands.map(({ key }, i): RedisReply => {
       const server = serverOf(key);
       if (server === undefined) return [this.#noServer()];
-      const before = byServer.get(server);
-      if (before === undefined) byServer.set(server, [i]);
-      else before.push(i);
+      byServer.getOrInsert(server, []).push(i);
       return [null];
     });
     const sent = Array.from(byServer, async ([server, indices]) => {

@@ -8,7 +8,7 @@ export {
   type StyledField,
   type StyledFrame,
 } from './data/field-style.ts';
-export { findField, groupBy, rowsOf, sortedRows, type Frame } from './data/frame.ts';
+export { findField, rowsOf, sortedRows, type Frame } from './data/frame.ts';
 export { reduceCells, type Cell } from './data/reduce.ts';
 export { framesOf, seriesText, type QueryData } from './data/query-frames.ts';
 export { concatSeries, refreshRange, type LoadedRange } from './data/range-refresh.ts';

@@ -111,9 +111,7 @@ export class NotifierQueue implements ReceiverQueue {
       failures: 0,
       batchMax: BATCH_MAX,
     };
-    const keys = group.keysBySeries.get(alert.fingerprint) ?? new Set();
-    keys.add(key);
-    group.keysBySeries.set(alert.fingerprint, keys);
+    group.keysBySeries.getOrInsertComputed(alert.fingerprint, () => new Set()).add(key);
     this.#groups.set(name, group);
     this.#entries.set(key, { key, alert, group });
   }

@@ -85,8 +85,7 @@ export class HostQueries {
   #query(expression: string, timeMs: number): Promise<Outcome> {
     if (this.#shared.timeMs !== timeMs) this.#shared = { timeMs, outcomes: new Map() };
     const { outcomes } = this.#shared;
-    const outcome = outcomes.get(expression) ?? this.#execute(expression, timeMs);
-    outcomes.set(expression, outcome);
+    const outcome = outcomes.getOrInsertComputed(expression, () => this.#execute(expression, timeMs));
     return outcome;
   }
 

@@ -22,8 +22,7 @@ export class QuerySlots {
   run<T>({ expression, intervalMs }: Rule, query: () => Promise<T>): Promise<T> {
     const speed = this.#speeds.get(expression) ?? 'unknown';
     const name = `${speed} ${CLASS_BOUNDS_MS.findIndex((boundMs) => intervalMs <= boundMs)}`;
-    const queue = this.#queues.get(name) ?? new Semaphore(QUERIES_MAX[speed]);
-    this.#queues.set(name, queue);
+    const queue = this.#queues.getOrInsertComputed(name, () => new Semaphore(QUERIES_MAX[speed]));
     return queue.run(query);
   }
 

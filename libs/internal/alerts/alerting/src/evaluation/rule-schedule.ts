@@ -81,8 +81,7 @@ export class RuleSchedule {
       const scheduled = { rule, shiftMs, dueMs: isKept ? known.dueMs : firstDueMs(rule, shiftMs, nowMs) };
       this.#byKey.set(key, scheduled);
       if (rule.broken !== undefined) continue;
-      const sharing = this.#byTask.get(task) ?? [];
-      this.#byTask.set(task, sharing);
+      const sharing = this.#byTask.getOrInsert(task, []);
       sharing.push(scheduled);
     }
   }

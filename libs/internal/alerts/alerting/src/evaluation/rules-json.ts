@@ -135,9 +135,7 @@ function encodeGroups(listed: readonly Listed[], delivery: AlertRoutes | undefin
   const groups = new Map<string, Listed[]>();
   for (const item of listed) {
     const id = groupIdOf(item.status.rule);
-    const members = groups.get(id) ?? [];
-    members.push(item);
-    groups.set(id, members);
+    groups.getOrInsert(id, []).push(item);
   }
   const texts = [...groups]
     .sort(([a], [b]) => compareText(a, b))

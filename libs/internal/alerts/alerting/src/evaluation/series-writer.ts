@@ -52,8 +52,7 @@ export class SeriesWriter {
   /** Makes a rule the owner of series that have a sample at `lastMs`. */
   adopt(rule: string, series: DerivedSeries, lastMs: number): void {
     if (series.size === 0) return;
-    const open = this.#open.get(rule) ?? new Map<string, OpenSeries>();
-    this.#open.set(rule, open);
+    const open = this.#open.getOrInsertComputed(rule, () => new Map<string, OpenSeries>());
     for (const [key, { hostId }] of series) {
       const known = open.get(key);
       if (known?.hostId === hostId) {

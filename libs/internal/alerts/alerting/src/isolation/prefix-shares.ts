@@ -17,9 +17,7 @@ export function divideByPrefix(hostIds: Iterable<string>): Map<string, number> {
     const position = findDivergence(members, group.position);
     const branches = new Map<string, string[]>();
     for (const hostId of members) {
-      const branch = branches.get(hostId.charAt(position)) ?? [];
-      branch.push(hostId);
-      branches.set(hostId.charAt(position), branch);
+      branches.getOrInsert(hostId.charAt(position), []).push(hostId);
     }
     for (const branch of branches.values())
       groups.push({ members: branch, position: position + 1, divisor: divisor * branches.size });

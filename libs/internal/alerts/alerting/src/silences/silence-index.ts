@@ -99,8 +99,7 @@ export class SilenceIndex {
     const byName = new Map<string, LabelIndex>();
     const slices = new TimeSlices(this.clock);
     for (const silence of silences) {
-      const compiled = this.#compiled.get(silence) ?? compileSilence(silence);
-      this.#compiled.set(silence, compiled);
+      const compiled = this.#compiled.getOrInsertComputed(silence, () => compileSilence(silence));
       const index: LabelIndex = byName.get(compiled.key.name) ?? { silences: [], byValue: new Map() };
       index.silences.push(compiled);
       byName.set(compiled.key.name, index);

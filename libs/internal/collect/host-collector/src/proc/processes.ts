@@ -68,10 +68,9 @@ export function processSource(proc: string, clock: Clock, allPrograms?: Programs
 }
 
 function addUsage(groups: Map<string, GroupUsage>, id: string, usage: GroupUsage): void {
-  const group = groups.get(id) ?? { labels: usage.labels, cpuSeconds: 0, bytes: 0 };
+  const group = groups.getOrInsertComputed(id, () => ({ labels: usage.labels, cpuSeconds: 0, bytes: 0 }));
   group.cpuSeconds += usage.cpuSeconds;
   group.bytes += usage.bytes;
-  groups.set(id, group);
 }
 
 /** An old process that the previous reading missed counts as idle, because its CPU time is not recent. */

@@ -139,8 +139,7 @@ class Reader {
   }
 
   readStruct(signature: string, depth: number): BusValue[] {
-    const types = this.#typesBySignature.get(signature) ?? splitSignature(signature);
-    this.#typesBySignature.set(signature, types);
+    const types = this.#typesBySignature.getOrInsertComputed(signature, () => splitSignature(signature));
     this.#consume(0, 8);
     return types.map((type) => this.read(type, depth));
   }

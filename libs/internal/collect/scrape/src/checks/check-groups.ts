@@ -174,8 +174,7 @@ async function formatFindings(findings: readonly Finding[], { path, text }: Targ
     return entry === undefined ? [] : [entry, ...tree.list(entry, key)].map(({ line }) => line);
   };
   return findings.map(({ group, key, item = -1, problem }) => {
-    const lines = linesByKey.get(`${group} ${key}`) ?? readLines(group, key);
-    linesByKey.set(`${group} ${key}`, lines);
+    const lines = linesByKey.getOrInsertComputed(`${group} ${key}`, () => readLines(group, key));
     const line = lines[item + 1] ?? lines[0];
     return `${path}, ${line === undefined ? `group ${group + 1}` : `line ${line}`}: ${problem}`;
   });

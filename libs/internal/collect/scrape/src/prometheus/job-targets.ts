@@ -26,8 +26,7 @@ type Outcome =
 const HASHES = new WeakMap<Labels, string>();
 
 function hashLabels(labels: Labels): string {
-  const digest = HASHES.get(labels) ?? hash('sha256', JSON.stringify(labels), 'base64');
-  HASHES.set(labels, digest);
+  const digest = HASHES.getOrInsertComputed(labels, () => hash('sha256', JSON.stringify(labels), 'base64'));
   return digest;
 }
 

@@ -55,8 +55,7 @@ class SampleCodec implements PayloadCodec<ListedBatch> {
 
   /** Returns one object for each id. The sender remembers the objects that it has sent. */
   #keep(list: KeyList): KeyList {
-    const kept = this.#lists.get(list.id) ?? list.detach();
-    this.#lists.set(list.id, kept);
+    const kept = this.#lists.getOrInsertComputed(list.id, () => list.detach());
     return kept;
   }
 }

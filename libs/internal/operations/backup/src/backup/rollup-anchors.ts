@@ -11,8 +11,7 @@ export class RollupAnchors {
   }
 
   add({ hostId, records }: HostRollups): void {
-    const anchors = this.#byHost.get(hostId) ?? new HostAnchors(hostId);
-    this.#byHost.set(hostId, anchors);
+    const anchors = this.#byHost.getOrInsertComputed(hostId, () => new HostAnchors(hostId));
     for (const record of records) anchors.add(pageOfRecord(rollupRecordFromJson(record)));
   }
 

@@ -45,9 +45,8 @@ export class BlockTarget {
     for (const hostId of hostIds) {
       const placement = this.#placements.get(hostId) as Placement;
       const key = JSON.stringify(placement);
-      const group = groups.get(key) ?? { ...placement, hostIds: [] };
+      const group = groups.getOrInsertComputed(key, () => ({ ...placement, hostIds: [] }));
       group.hostIds.push(hostId);
-      groups.set(key, group);
     }
     return [...groups.values()];
   }

@@ -27,8 +27,7 @@ const keyCells = new WeakMap<Schema, readonly string[]>();
 
 function linesOfReport(report: Report): string {
   const { hostId, timestamp, schema } = report;
-  const keys = keyCells.get(schema) ?? schema.keys.map(textCell);
-  keyCells.set(schema, keys);
+  const keys = keyCells.getOrInsertComputed(schema, () => schema.keys.map(textCell));
   const head = hostAndTimeCells(hostId, timestamp);
   let lines = '';
   for (const [i, key] of keys.entries()) {

@@ -14,9 +14,8 @@ export class ClientCounts {
 
   /** Increments the client's count. The returned function decrements it. */
   enter(identity: Identity): () => void {
-    const known = this.#counts.get(identity.id) ?? { identity, count: 0 };
+    const known = this.#counts.getOrInsertComputed(identity.id, () => ({ identity, count: 0 }));
     known.count++;
-    this.#counts.set(identity.id, known);
     return () => {
       known.count--;
       if (known.count === 0) this.#counts.delete(identity.id);

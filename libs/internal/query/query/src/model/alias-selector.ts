@@ -65,8 +65,7 @@ export class AliasSelector {
 
 /** A selector that accepts the agent's name gets no alias of it, so that no sample is returned twice. */
 export function aliasSelectorsOf(matchers: readonly Matcher[]): readonly AliasSelector[] {
-  const selectors = translated.get(matchers) ?? translate(matchers);
-  translated.set(matchers, selectors);
+  const selectors = translated.getOrInsertComputed(matchers, () => translate(matchers));
   return selectors;
 }
 

@@ -17,9 +17,8 @@ export function mergeSelectors(selectors: readonly (readonly Matcher[])[]): read
     }
     const others = matchers.filter((matcher) => matcher !== named);
     const key = JSON.stringify(others);
-    const group = groups.get(key) ?? { others, names: new Set() };
+    const group = groups.getOrInsertComputed(key, () => ({ others, names: new Set() }));
     group.names.add(named.value);
-    groups.set(key, group);
   }
   for (const { others, names } of groups.values())
     merged.push([...others, { name: METRIC_NAME, type: '=~', value: [...names].join('|') }]);

@@ -95,9 +95,7 @@ function nameIndexOf(schema: Schema): ReadonlyMap<string, readonly number[]> {
   const index = new Map<string, number[]>();
   for (const [column, key] of schema.keys.entries()) {
     const name = metricName(key);
-    const columns = index.get(name);
-    if (columns === undefined) index.set(name, [column]);
-    else columns.push(column);
+    index.getOrInsert(name, []).push(column);
   }
   nameIndexes.set(schema, index);
   return index;

@@ -91,8 +91,7 @@ export class CohortSet {
 
   add({ hostIds, expiry, samplesPerSecond }: Cohort): void {
     const key = [expiry[0].rollupsSince, ...expiry.map(({ end }) => end)].join();
-    const cohort = this.#byEnds.get(key) ?? { hostIds: [], expiry, samplesPerSecond };
-    this.#byEnds.set(key, cohort);
+    const cohort = this.#byEnds.getOrInsertComputed(key, () => ({ hostIds: [], expiry, samplesPerSecond }));
     for (const hostId of hostIds) cohort.hostIds.push(hostId);
     // The ranges of a cohort differ only in their starts, which are earliest for its oldest host.
     if (expiry.some(({ start }, at) => start < (cohort.expiry[at]?.start ?? 0))) cohort.expiry = expiry;

@@ -84,9 +84,7 @@ export class HistogramJoiner {
 
   #hold(anchor: string, part: PartSeries & KeyedSeries): void {
     requireSamples(this.request, part);
-    const parts = this.#parts.get(anchor) ?? [];
-    parts.push(part);
-    this.#parts.set(anchor, parts);
+    this.#parts.getOrInsert(anchor, []).push(part);
     this.#charge(bytesOfSeries(part));
   }
 

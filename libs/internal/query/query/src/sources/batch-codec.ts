@@ -72,8 +72,7 @@ export class BatchWriter {
   write(batch: Batch, { key, labels, timestamps, values, stale, rolled }: KeyedSeries): void {
     const { origin, unit } = batch;
     const host = key === REPORTS_KEY ? batch.host : { hostId: batch.host.hostId };
-    const wire = this.#batches.get(batch) ?? { host, origin, unit, series: [] };
-    this.#batches.set(batch, wire);
+    const wire = this.#batches.getOrInsertComputed(batch, () => ({ host, origin, unit, series: [] }));
     this.#textBytes += SERIES_BYTES + 2 * key.length;
     wire.series.push({
       key,
@@ -143,8 +142,7 @@ export function* decodeBatches(bytes: Uint8Array, { wants = () => true }: Feedba
       batch.origin === 'imported' || key === REPORTS_KEY || wants(batch.host.hostId, key);
     const decode = ({ key, labels, timestamps: range, values, stale, rolled }: WireSeries): KeyedSeries => {
       const clock = range.join();
-      const timestamps = clocks.get(clock) ?? readCells(columns, range);
-      clocks.set(clock, timestamps);
+      const timestamps = clocks.getOrInsertComputed(clock, () => readCells(columns, range));
       return {
         key,
         labels: labels === undefined ? labelsOfKey(key) : Object.assign(Object.create(null), labels),

@@ -27,8 +27,7 @@ export class LagMonitor {
   /** Returns whether the replica lags, and starts a read if one is due. */
   poll(hosted: MonitoredReplica | undefined): boolean {
     if (hosted === undefined) return false;
-    const lag = this.#lags.get(hosted) ?? new ReplicaLag(hosted, this.clock);
-    this.#lags.set(hosted, lag);
+    const lag = this.#lags.getOrInsertComputed(hosted, () => new ReplicaLag(hosted, this.clock));
     return lag.poll();
   }
 }

@@ -89,8 +89,7 @@ export class ReadRelay {
   }
 
   #barrierOf(query: number): ReadBarrier {
-    const barrier = this.#barriers.get(query) ?? new ReadBarrier();
-    this.#barriers.set(query, barrier);
+    const barrier = this.#barriers.getOrInsertComputed(query, () => new ReadBarrier());
     return barrier;
   }
 

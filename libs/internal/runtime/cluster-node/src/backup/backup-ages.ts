@@ -29,8 +29,7 @@ export class BackupAges {
     if (!isFromFuture(sinceMs, clock.nowMs())) return clock.nowMs() - sinceMs;
     for (const known of this.#noticed.keys())
       if (!this.schedules().some((schedule) => schedule.sinceMs === known)) this.#noticed.delete(known);
-    const noticedMs = this.#noticed.get(sinceMs) ?? clock.monotonicMs();
-    this.#noticed.set(sinceMs, noticedMs);
+    const noticedMs = this.#noticed.getOrInsertComputed(sinceMs, () => clock.monotonicMs());
     return clock.monotonicMs() - noticedMs;
   }
 }

@@ -45,9 +45,7 @@ export function maskChunk(mask: Mask, bytes: Uint8Array, schema: Schema): Masked
   const bySchema = new Map<string, Report[]>();
   for (const report of masked) {
     if (report === undefined) continue;
-    const rows = bySchema.get(report.schema.hash) ?? [];
-    rows.push(report);
-    bySchema.set(report.schema.hash, rows);
+    bySchema.getOrInsert(report.schema.hash, []).push(report);
   }
   return Array.from(bySchema.values(), (rows) => {
     const last = rows.at(-1) as Report;

@@ -39,8 +39,7 @@ const compiled = new WeakMap<KeySelectors, CompiledSelectors>();
 export function coversHost({ hostIds, origin }: Tombstone, hostId: string, ofOrigin: SeriesOrigin): boolean {
   if (origin !== undefined && origin !== ofOrigin) return false;
   if (hostIds === undefined) return true;
-  const hosts = hostSets.get(hostIds) ?? new Set(hostIds);
-  hostSets.set(hostIds, hosts);
+  const hosts = hostSets.getOrInsertComputed(hostIds, () => new Set(hostIds));
   return hosts.has(hostId);
 }
 
@@ -52,8 +51,9 @@ export function coversKey({ selectors }: Tombstone, key: string): boolean {
 export function coveredColumns({ selectors }: Tombstone, schema: Schema): readonly number[] {
   if (selectors === undefined) return [...schema.keys.keys()];
   const { matches, columns } = compile(selectors);
-  const covered = columns.get(schema) ?? schema.keys.flatMap((key, column) => (matches(key) ? column : []));
-  columns.set(schema, covered);
+  const covered = columns.getOrInsertComputed(schema, () =>
+    schema.keys.flatMap((key, column) => (matches(key) ? column : [])),
+  );
   return covered;
 }
 

@@ -48,9 +48,7 @@ export function planMerge(blocks: readonly LiveBlock[], state: CompactionState):
         // A block expires as a whole, so it spans only a small part of its retention.
         if (spanMs > HOUR_MS && spanMs > (block.lifetimeSeconds * 1_000) / 4) continue;
         const key = `${Math.floor(block.startMs / spanMs)} ${block.lifetimeSeconds}`;
-        const group = groups.get(key) ?? [];
-        group.push(block);
-        groups.set(key, group);
+        groups.getOrInsert(key, []).push(block);
       }
       for (const group of groups.values()) {
         const endMs = (Math.floor((group[0] as LiveBlock).startMs / spanMs) + 1) * spanMs;

@@ -294,8 +294,7 @@ export class BlockScan {
     all: readonly LocatedSegment[],
     fetched: Map<LocatedSegment, Fetched>,
   ): Promise<void> {
-    const clocks = this.#clocks.get(block) ?? new Map<number, NumberedClock>();
-    this.#clocks.set(block, clocks);
+    const clocks = this.#clocks.getOrInsertComputed(block, () => new Map<number, NumberedClock>());
     const segments = all.map(({ segment }) => segment);
     const lacking = new Map<number, Segment>();
     for (const segment of segments)
@@ -436,9 +435,7 @@ function groupByBlock(found: readonly FoundSeries[]): Map<ReadableBlock, Located
   const byBlock = new Map<ReadableBlock, LocatedSegment[]>();
   for (const { segments } of found) {
     for (const located of segments) {
-      const ofBlock = byBlock.get(located.block) ?? [];
-      ofBlock.push(located);
-      byBlock.set(located.block, ofBlock);
+      byBlock.getOrInsert(located.block, []).push(located);
     }
   }
   return byBlock;

@@ -12,9 +12,7 @@ export async function toRollupPages(
     for (const rollup of toRollups(series)) {
       const dayMs = dayStartMs(rollup.firstMs);
       const day = days.get(dayMs) ?? new Map<string, Rollup[]>();
-      const rollups = day.get(series.id.key) ?? [];
-      rollups.push(rollup);
-      day.set(series.id.key, rollups);
+      day.getOrInsert(series.id.key, []).push(rollup);
       days.set(dayMs, day);
     }
     await pause();

@@ -87,9 +87,7 @@ export class SliceCache {
         copyOverlap(cached, target);
         continue;
       }
-      const targets = missing.get(slice) ?? [];
-      targets.push(target);
-      missing.set(slice, targets);
+      missing.getOrInsert(slice, []).push(target);
     }
     return target.bytes;
   }

@@ -199,8 +199,7 @@ export class HistoryPieces {
     };
     return source.reports(start, Infinity, nowMs).every((report) => {
       const window = chunkWindowStart(report.timestamp, windowSeconds);
-      const reports = windows.get(window) ?? readWindow(window);
-      windows.set(window, reports);
+      const reports = windows.getOrInsertComputed(window, () => readWindow(window));
       const own = reports.get(report.timestamp);
       return own !== undefined && sameReport(own, report);
     });

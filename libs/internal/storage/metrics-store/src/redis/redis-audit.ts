@@ -158,8 +158,7 @@ class Audit {
   async #count(known: readonly Found[]): Promise<void> {
     const sampled: Found[] = [];
     for (const one of known) {
-      const stats = this.#stats.get(one.ref.kind) ?? { count: 0, sampled: 0, bytes: 0 };
-      this.#stats.set(one.ref.kind, stats);
+      const stats = this.#stats.getOrInsertComputed(one.ref.kind, () => ({ count: 0, sampled: 0, bytes: 0 }));
       if (stats.count++ % SAMPLED === 0) sampled.push(one);
     }
     const sizes = await this.#ask(sampled.map(({ key }) => ({ key, name: 'memory', args: ['usage', key] })));

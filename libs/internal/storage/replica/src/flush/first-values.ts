@@ -67,9 +67,7 @@ async function replaceReports(
   const lateTimes = new Map<string, Set<number>>();
   for (const { hostId, timestamp } of reports) {
     if (timestamp * 1_000 > untilMs) continue;
-    const times = lateTimes.get(hostId) ?? new Set<number>();
-    times.add(timestamp);
-    lateTimes.set(hostId, times);
+    lateTimes.getOrInsertComputed(hostId, () => new Set<number>()).add(timestamp);
   }
   if (lateTimes.size === 0) return reports;
   const slices = new TimeSlices(source.clock, () => true);

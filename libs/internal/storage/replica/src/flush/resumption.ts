@@ -67,9 +67,7 @@ export function deletionsAfter(
   const deletions = new Map<number, string[]>();
   for (const [hostId, at] of forgotten) {
     if (at <= index) continue;
-    const together = deletions.get(at);
-    if (together === undefined) deletions.set(at, [hostId]);
-    else together.push(hostId);
+    deletions.getOrInsert(at, []).push(hostId);
   }
   return deletions;
 }

@@ -37,8 +37,7 @@ export class TierBytes {
     for (const { hostId, byteLength } of acceptedGroups(applied))
       note([routes.sampleTierAt(hostId, index)], byteLength);
     for (const [tier, bytes] of noted) {
-      const ledger = this.#ledgers.get(tier) ?? new Ledger();
-      this.#ledgers.set(tier, ledger);
+      const ledger = this.#ledgers.getOrInsertComputed(tier, () => new Ledger());
       ledger.append(index, timeMs, bytes);
     }
   }

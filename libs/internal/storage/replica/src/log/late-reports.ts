@@ -26,8 +26,7 @@ export class LateReports {
       if (statuses[i] !== ReportStatus.late) continue;
       const hostId = block.hostIdAt(at);
       const timestamp = block.timestampAt(at);
-      const late = this.#byHost.get(hostId) ?? new Timeline();
-      this.#byHost.set(hostId, late);
+      const late = this.#byHost.getOrInsertComputed(hostId, () => new Timeline());
       const fingerprint = recordFingerprint(block, at);
       const position = late.find(timestamp);
       if (position < 0) late.insert(timestamp, index, at, fingerprint);

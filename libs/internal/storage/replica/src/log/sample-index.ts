@@ -45,9 +45,7 @@ export class SampleIndex {
     if (entry.block.copiedFrom > 0) this.lastCopyIndex = index;
     for (const { hostId, at } of acceptedGroups(applied)) {
       const host = this.state.hosts.get(hostId) as HostRecord;
-      const pairs = this.#byHost.get(host);
-      if (pairs === undefined) this.#byHost.set(host, [index, at]);
-      else pairs.push(index, at);
+      this.#byHost.getOrInsert(host, []).push(index, at);
     }
   }
 

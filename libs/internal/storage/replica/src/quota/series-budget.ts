@@ -88,8 +88,7 @@ export class SeriesBudget {
   }
 
   schemaOwnersOf(state: SchemaState): SchemaOwners {
-    const owners = this.#schemaOwners.get(state) ?? new SchemaOwners(state);
-    this.#schemaOwners.set(state, owners);
+    const owners = this.#schemaOwners.getOrInsertComputed(state, () => new SchemaOwners(state));
     return owners;
   }
 

@@ -67,9 +67,7 @@ export class SeriesOwners {
   /** Counts a new series until it is settled. */
   propose(hostId: string, key: string, sender: string): void {
     if (sender === HISTOGRAMS) this.#countPendingHistogram(hostId, key, 1);
-    const pending = this.#pending.get(hostId) ?? new Map<string, string>();
-    pending.set(key, sender);
-    this.#pending.set(hostId, pending);
+    this.#pending.getOrInsertComputed(hostId, () => new Map<string, string>()).set(key, sender);
     this.pendingCount++;
     this.pendingKeyLength += key.length;
     this.#count(sender, key, 1);

@@ -87,9 +87,7 @@ export class LogTail<Host extends TailHost, Rows extends TailRows> {
       for (const { timestamp, index, at } of locations) {
         if (index <= flushed) inStoreUntil = Math.max(inStoreUntil, timestamp);
         else {
-          const wanted = this.#byIndex.get(index);
-          if (wanted === undefined) this.#byIndex.set(index, [{ rows, rank, at, steps }]);
-          else wanted.push({ rows, rank, at, steps });
+          this.#byIndex.getOrInsert(index, []).push({ rows, rank, at, steps });
           this.#cells += rows.width;
         }
       }
@@ -106,8 +104,7 @@ export class LogTail<Host extends TailHost, Rows extends TailRows> {
   }
 
   #sealedUntilOf({ target }: History): number {
-    const until = this.#sealedUntil.get(target.id) ?? target.sealedUntil();
-    this.#sealedUntil.set(target.id, until);
+    const until = this.#sealedUntil.getOrInsertComputed(target.id, () => target.sealedUntil());
     return until;
   }
 

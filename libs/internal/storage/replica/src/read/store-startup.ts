@@ -19,8 +19,7 @@ export class StoreStartup {
   /** Never rejects. */
   async wait(histories: readonly History<TargetInfo>[]): Promise<void> {
     const waits = histories.map((history) => {
-      const wait = this.#waits.get(history.target) ?? this.#waitFor(history);
-      this.#waits.set(history.target, wait);
+      const wait = this.#waits.getOrInsertComputed(history.target, () => this.#waitFor(history));
       return wait;
     });
     await Promise.all(waits);

@@ -131,9 +131,7 @@ export class RedisSealer implements HistorySupply {
     for (const hostId of hostIds) {
       for (const start of await sweep.store.list(hostId, resolution, end)) {
         const day = days.get(floorTo(start, DAY_SECONDS)) ?? new Map<string, number[]>();
-        const starts = day.get(hostId) ?? [];
-        starts.push(start);
-        day.set(hostId, starts);
+        day.getOrInsert(hostId, []).push(start);
         days.set(floorTo(start, DAY_SECONDS), day);
         found.add(hostId);
       }
@@ -201,9 +199,8 @@ function groupHosts({ replica }: PartitionPass): Iterable<HostGroup> {
     const bucket = routes.bucketOf(hostId);
     if (bucket === undefined) continue;
     for (const tier of routes.historiesOf(hostId).filter((one) => one !== clusterOf(one))) {
-      const group = groups.get(`${tier} ${bucket}`) ?? { tier, bucket, hostIds: [] };
+      const group = groups.getOrInsertComputed(`${tier} ${bucket}`, () => ({ tier, bucket, hostIds: [] }));
       group.hostIds.push(hostId);
-      groups.set(`${tier} ${bucket}`, group);
     }
   }
   return groups.values();

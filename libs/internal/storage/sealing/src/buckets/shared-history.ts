@@ -217,8 +217,7 @@ export class SharedHistory {
     this.#resolveAddresses(replica);
     const writer = replica.isLeading ? await this.#writerOf(partition) : undefined;
     const statusOf = (bucket: string): BucketStatus => {
-      const status = statuses.get(bucket) ?? { problem: undefined, unadopted: 0 };
-      statuses.set(bucket, status);
+      const status = statuses.getOrInsertComputed(bucket, () => ({ problem: undefined, unadopted: 0 }));
       return status;
     };
     const failed = new Set<string>();

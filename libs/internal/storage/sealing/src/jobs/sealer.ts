@@ -64,9 +64,7 @@ export class Sealer {
     const partitions = history.partitions.map(() => new Map<string, WindowKey[]>());
     for (const key of keys) {
       const hosts = partitions[history.partitionOf(key.hostId)] as Map<string, WindowKey[]>;
-      const ofHost = hosts.get(key.hostId) ?? [];
-      ofHost.push(key);
-      hosts.set(key.hostId, ofHost);
+      hosts.getOrInsert(key.hostId, []).push(key);
       await slices.pause();
     }
     return partitions.map((hosts) => [...hosts.values()].flat());

@@ -65,8 +65,7 @@ export async function readLocalSamples(host: LocalHost, start: number): Promise<
     parts.flatMap(({ pages }) => pages),
     (page) => {
       const { lifetimeSeconds } = new VerifiedPage(page);
-      const byKey = fragments.get(lifetimeSeconds) ?? new Map<string, SampleSeries[]>();
-      fragments.set(lifetimeSeconds, byKey);
+      const byKey = fragments.getOrInsertComputed(lifetimeSeconds, () => new Map<string, SampleSeries[]>());
       for (const series of readPage(page, undefined, history.clock.nowMs()))
         append(byKey, series.key, series);
     },
@@ -123,7 +122,5 @@ export async function decodeEach<T>(
 }
 
 function append<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {
-  const list = lists.get(key) ?? [];
-  list.push(value);
-  lists.set(key, list);
+  lists.getOrInsert(key, []).push(value);
 }

@@ -122,9 +122,7 @@ export class BlockRetention {
     for (const hostId of new Set([...hosts.imported.keys(), ...hosts.reported.keys()])) {
       const { minMs, maxMs } = findBounds(applied, inForce, hostId, 'historyMs');
       const seconds = clampLifetime(block.lifetimeSeconds, { minMs, maxMs: wasPreviewed ? maxMs : Infinity });
-      const hostIds = groups.get(seconds) ?? [];
-      hostIds.push(hostId);
-      groups.set(seconds, hostIds);
+      groups.getOrInsert(seconds, []).push(hostId);
     }
     return groups;
   }

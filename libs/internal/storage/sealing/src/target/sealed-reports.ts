@@ -117,9 +117,7 @@ export class SealedReports {
     for (const report of reports) {
       if (report.timestamp >= sealedEnd) continue;
       const key = `${Math.floor(report.timestamp / LOOKUP_SECONDS)} ${report.hostId}`;
-      const group = groups.get(key) ?? [];
-      group.push(report);
-      groups.set(key, group);
+      groups.getOrInsert(key, []).push(report);
     }
     const found = new Map<Report, Report>();
     const slices = new TimeSlices(this.history.clock, () => true);

@@ -2,7 +2,6 @@
 import {
   checkSize,
   findField,
-  groupBy,
   pickRows,
   rowsOf,
   sortedRows,
@@ -15,7 +14,9 @@ import type { Cell } from './reduce.ts';
 
 /** Merges rows that agree in the columns that all frames have, unless one would overwrite a value. */
 export function mergeFrames(frames: readonly Frame[]): Frame {
-  const columns = [...groupBy(frames.flat(), ({ name }) => name).values()].map(([field]) => field as Field);
+  const columns = [...Map.groupBy(frames.flat(), ({ name }) => name).values()].map(
+    ([field]) => field as Field,
+  );
   const filled = frames.filter((frame) => rowsOf(frame).length > 0);
   const shared = columns.filter(({ name }) =>
     filled.every((frame) => frame.some((field) => field.name === name)),
@@ -79,7 +80,7 @@ export function joinFrames(frames: readonly Frame[], name: string, isInner = fal
       values.map((cell) => rows.get(cell)),
     ),
   );
-  const namesakes = groupBy(fields, (field) => field.name);
+  const namesakes = Map.groupBy(fields, (field) => field.name);
   const numbered = fields.map((field) => {
     const group = namesakes.get(field.name) ?? [];
     return group.length > 1 ? { ...field, name: `${field.name} ${group.indexOf(field) + 1}` } : field;

@@ -76,17 +76,6 @@ export function fieldTest(match: FieldMatch): (field: Field) => boolean {
   };
 }
 
-export function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const members = groups.get(key) ?? [];
-    members.push(item);
-    groups.set(key, members);
-  }
-  return groups;
-}
-
 /** @throws {Fault} `resource_exhausted` if a table of this size is above the limit. */
 export function checkSize(rows: number, columns: number): void {
   if (rows * columns <= CELLS_MAX) return;

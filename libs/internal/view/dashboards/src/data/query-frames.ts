@@ -5,7 +5,6 @@ import type { PanelQuery } from '../schema.ts';
 import { interpolateText, type Scope } from '../variables/interpolate.ts';
 import {
   checkSize,
-  groupBy,
   labelOf,
   pickRows,
   sortedRows,
@@ -97,7 +96,7 @@ function tableOf(series: readonly QuerySeries[], valueName: string, query: strin
 
 /** Orders the buckets of each histogram, and subtracts from each bucket the one below it. */
 function subtractBuckets(series: readonly QuerySeries[]): QuerySeries[] {
-  const histograms = groupBy(series, ({ metric }) => JSON.stringify({ ...metric, le: undefined }));
+  const histograms = Map.groupBy(series, ({ metric }) => JSON.stringify({ ...metric, le: undefined }));
   return [...histograms.values()].flatMap((buckets) => {
     buckets.sort((a, b) => numberOf(a.metric['le']) - numberOf(b.metric['le']));
     const below = new Map<number, number>();

@@ -6,7 +6,6 @@ import {
   COMPARISONS,
   fieldTest,
   findField,
-  groupBy,
   labelOf,
   pickRows,
   renamed,
@@ -141,7 +140,7 @@ function groupRows(frame: Frame, { by, reducers }: Transform<'group'>): Frame[] 
   const keys = frame.filter(fieldTest({ names: by }));
   if (by.length > 0 && keys.length === 0) return [];
   const groups = [
-    ...groupBy(rowsOf(frame), (row) => JSON.stringify(keys.map(({ values }) => values[row]))).values(),
+    ...Map.groupBy(rowsOf(frame), (row) => JSON.stringify(keys.map(({ values }) => values[row]))).values(),
   ];
   const reduced = frame.flatMap((field) =>
     reducers

@@ -41,9 +41,7 @@ function groupByMetric(
   const families = new Map<string, LatestSample[]>();
   for (const sample of samples) {
     const metric = formatName(sample.labels[METRIC_NAME] ?? '', METRIC_SPECIALS);
-    const family = families.get(metric) ?? [];
-    family.push(sample);
-    families.set(metric, family);
+    families.getOrInsert(metric, []).push(sample);
   }
   return families;
 }

@@ -12,9 +12,7 @@ export function describeGaps(gaps: readonly Missing[]): string[] {
   const groups = new Map<string, Missing[]>();
   for (const gap of gaps) {
     const key = PARTITION.test(gap.why) ? gap.why.replace(PARTITION, '') : String(groups.size);
-    const group = groups.get(key) ?? [];
-    group.push(gap);
-    groups.set(key, group);
+    groups.getOrInsert(key, []).push(gap);
   }
   return Array.from(groups.values(), (group) => describeGap(mergeGaps(group)));
 }

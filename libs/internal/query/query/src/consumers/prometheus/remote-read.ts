@@ -169,8 +169,7 @@ class ReadResponse {
       if (histogram === undefined || timeMs < span.startMs || timeMs >= span.endMs) continue;
       if (this.hasFallback) throw new HistogramsFound();
       if (this.type === 'chunks') return;
-      const field = fields.get(timeMs) ?? encodeHistogramField(timeMs, histogram);
-      fields.set(timeMs, field);
+      const field = fields.getOrInsertComputed(timeMs, () => encodeHistogramField(timeMs, histogram));
       this.#reserve(HISTOGRAM_BYTES + field.length);
       yield SERIES_WORK + field.length;
     }

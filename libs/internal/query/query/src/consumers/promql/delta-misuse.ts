@@ -19,8 +19,7 @@ export function findMisuse(
   if (reduction === undefined) return undefined;
   if (COMPARING.has(reduction.function)) return `${reduction.function}()`;
   if (reduction.function !== 'instant' || root === undefined) return undefined;
-  const uses = known.get(root) ?? collectUses(root, undefined, new Map());
-  known.set(root, uses);
+  const uses = known.getOrInsertComputed(root, () => collectUses(root, undefined, new Map()));
   return uses.get(matchers);
 }
 

@@ -103,8 +103,7 @@ export class RollupScan {
   get wantsOf(): Scan['wantsOf'] {
     if (this.#uncutHours.length < EXACT_HOURS_MIN) return undefined;
     return async (host) => {
-      const plan = this.#plans.get(host) ?? this.#plan(host);
-      this.#plans.set(host, plan);
+      const plan = this.#plans.getOrInsertComputed(host, () => this.#plan(host));
       const { hours } = await plan;
       return (from, to) => !hours.has(floorHour(from)) && this.options.wants?.(from, to) !== false;
     };

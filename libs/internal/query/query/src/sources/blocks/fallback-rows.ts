@@ -22,9 +22,7 @@ export class FallbackRows {
     for (const series of found) {
       const { origin, hostId, key } = series.id;
       if (origin !== 'reported' || !keys.isExact(key)) continue;
-      const ofHost = this.#exact.get(hostId) ?? [];
-      ofHost.push(series);
-      this.#exact.set(hostId, ofHost);
+      this.#exact.getOrInsert(hostId, []).push(series);
     }
   }
 

@@ -154,8 +154,7 @@ export class PartitionBlocks {
   }
 
   #parse(key: string): SeriesKey {
-    const parsed = this.#keys.get(key) ?? parseStoredKey(key);
-    this.#keys.set(key, parsed);
+    const parsed = this.#keys.getOrInsertComputed(key, () => parseStoredKey(key));
     return parsed;
   }
 

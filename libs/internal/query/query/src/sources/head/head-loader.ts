@@ -68,9 +68,8 @@ export class HeadLoader {
   }
 
   #enqueue(queue: Queue, origin: HostOrigin, startMs: number): void {
-    const requests = queue.get(origin.head) ?? new Map<HostOrigin, number>();
+    const requests = queue.getOrInsertComputed(origin.head, () => new Map<HostOrigin, number>());
     requests.set(origin, Math.min(startMs, requests.get(origin) ?? startMs));
-    queue.set(origin.head, requests);
     this.#running ??= Promise.resolve().then(() => this.#run());
   }
 

@@ -130,8 +130,7 @@ export class Selections {
 
   /** @throws {Fault} `invalid_argument` for an invalid regular expression. */
   of(matchers: readonly Matcher[]): Selection {
-    const key = cacheKeys.get(matchers) ?? JSON.stringify(matchers);
-    cacheKeys.set(matchers, key);
+    const key = cacheKeys.getOrInsertComputed(matchers, () => JSON.stringify(matchers));
     const known = this.#cache.get(key);
     if (known !== undefined) return known.selection;
     const selection = new Selection(matchers, (added) => {

@@ -78,9 +78,7 @@ async function indexParts(
   for (const part of parts) {
     const decoders = part.isImported ? pageDecoders(part) : summaryDecoders(part);
     for (const [position, key] of part.keys.entries()) {
-      const known = byKey.get(key) ?? [];
-      known.push(decoders[position] as Decode);
-      byKey.set(key, known);
+      byKey.getOrInsert(key, []).push(decoders[position] as Decode);
     }
     await context.checkpoint(part.keys.length * ROLLUP_WORK);
   }

@@ -113,8 +113,7 @@ export class HostDecoder {
     if (known !== undefined) return known;
     const map = { sources: [] as number[], positions: [] as number[], targets: [] as Column[] };
     for (const [key, position] of this.selection.positionsIn(schema, this.selects)) {
-      const column = this.#columns.get(key) ?? new Column();
-      this.#columns.set(key, column);
+      const column = this.#columns.getOrInsertComputed(key, () => new Column());
       map.sources.push(columns[position] as number);
       map.positions.push(position);
       map.targets.push(column);

@@ -135,8 +135,7 @@ export class LabelScan {
    */
   #withNewLabels(target: Labels, keys: readonly SeriesKey[]): SeriesKey[] {
     const names = JSON.stringify(Object.keys(target));
-    const added = this.#addedKeys.get(names) ?? new Set();
-    this.#addedKeys.set(names, added);
+    const added = this.#addedKeys.getOrInsertComputed(names, () => new Set());
     const fresh = keys.filter((key, i) => i === 0 || !added.has(key));
     for (const key of fresh) added.add(key);
     return fresh;
@@ -144,8 +143,7 @@ export class LabelScan {
 
   /** Equal keys give the same object. */
   readonly #parse = (key: string): SeriesKey => {
-    const parsed = this.#keys.get(key) ?? parseStoredKey(key);
-    this.#keys.set(key, parsed);
+    const parsed = this.#keys.getOrInsertComputed(key, () => parseStoredKey(key));
     return parsed;
   };
 }

@@ -109,9 +109,7 @@ function parseIni(lines: readonly string[]): Field[] {
     profile = SECTION.exec(line)?.[1]?.trim() ?? profile;
     const [, name = '', value = ''] = ASSIGNMENT.exec(line) ?? [];
     if (fieldOf(name) === undefined) continue;
-    const fields = profiles.get(profile) ?? [];
-    fields.push([name, unquote(value.trim().replace(/\s[#;].*/, ''))]);
-    profiles.set(profile, fields);
+    profiles.getOrInsert(profile, []).push([name, unquote(value.trim().replace(/\s[#;].*/, ''))]);
   }
   if (profiles.size > 1 && !profiles.has('default'))
     throw bucketUnavailable(`it has ${profiles.size} profiles; name one of them [default]`);
