@@ -88,6 +88,8 @@ report_removed_processes() {
 for program in systemctl node npm curl; do
   command -v "$program" > /dev/null || fail "$program is not on the PATH; install it in /usr/bin or /usr/local/bin"
 done
+node_major=$(node -p 'parseInt(process.versions.node)')
+((node_major >= 26)) || fail "this machine has Node.js $node_major; install Node.js 26 or later"
 install -d -m 755 /etc/ringwatch "$state"
 exec 4> "$state/lock"
 flock --nonblock 4 || fail 'another installation is running on this machine; wait until it has ended'

@@ -30,6 +30,7 @@ install=$become_root'
   tar -xf - -C "$folder" --no-same-owner
   $sudo bash "$folder/install.sh"'
 wait_ready=$become_root'; $sudo bash /var/lib/ringwatch-install/wait-ready.sh'
+check_node=$become_root'; $sudo node -e "process.exit(Number(parseInt(process.versions.node) < 26))"'
 # Without its record, install.sh starts a broker and does not wait for it.
 stop_broker=$become_root'
   [ ! -e /etc/systemd/system/ringwatch-broker.service ] || $sudo systemctl stop ringwatch-broker
@@ -46,6 +47,12 @@ for name in "$@"; do
   machines+=("$line")
 done
 
+# A broker must not stop unless all can start again.
+for machine in "${machines[@]}"; do
+  read -r name target <<< "$machine"
+  if ! $together || [[ ! -d machines/$name/broker ]]; then continue; fi
+  ssh "$target" "$check_node" < /dev/null || fail "$name is unreachable, or lacks Node.js 26"
+done
 for machine in "${machines[@]}"; do
   read -r name target <<< "$machine"
   if ! $together || [[ ! -d machines/$name/broker ]]; then continue; fi
