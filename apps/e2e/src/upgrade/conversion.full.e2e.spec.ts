@@ -103,8 +103,7 @@ async function expectWhole(system: Launched, upgraded: Omit<Upgraded, 'dataDir' 
   }
   if (version8 !== undefined) {
     await expectLongSeries(broker, version8);
-    await expectRollups(broker, ARCHIVED_HOURS);
-    await expectRollups(broker, BUILT_HOURS, true);
+    for (const hours of [ARCHIVED_HOURS, BUILT_HOURS]) await expectRollups(broker, hours);
   }
   if (added === undefined) return;
   await BrokerReader.with({ grpc: grpcOf(system) }, async (reader) => {
