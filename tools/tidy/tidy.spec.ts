@@ -49,10 +49,6 @@ const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
     files: { 'libs/raft-node/src/index.ts': "export { start } from '../../../tools/run.mjs';\n" },
   },
   {
-    rule: 'legacy-import',
-    files: { [core]: "import './legacy/rows.ts';\n", 'libs/internal/state/partition/src/legacy/rows.ts': '' },
-  },
-  {
     rule: 'dead-file',
     files: { 'libs/internal/state/partition/src/orphan.ts': 'export const orphan = 1;\n' },
   },

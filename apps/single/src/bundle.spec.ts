@@ -4,7 +4,7 @@ async function readBundling(app: string) {
   const url = new URL(`../../${app}/rolldown.config.ts`, import.meta.url);
   const { input, external } = (await import(url.href)).default;
   // `join` is a program of the agent's package, which no process starts.
-  const { main: _main, join: _join, ...workers } = input;
+  const { main: _main, app: _app, join: _join, ...workers } = input;
   return { workers, isExternal: external as (name: string) => boolean };
 }
 

@@ -1,8 +1,7 @@
-import { agentConfig, endProcess, startAgent, type Agent } from '@ringwatch/agent/internal';
+import { agentConfig, endProcess, startAgent, trustMachineCas, type Agent } from '@ringwatch/agent/internal';
 import { brokerConfig, startBroker } from '@ringwatch/broker/internal';
 import { configSyncConfig, startConfigSync } from '@ringwatch/config-sync/internal';
 import { governHeaps, preferSpeed, SharedProcess, takeHostedApps } from '@ringwatch/service';
-import { trustMachineCas } from '@ringwatch/tls';
 import { gatewayConfig, openGateway } from '@ringwatch/visualization-gateway/internal';
 
 preferSpeed();

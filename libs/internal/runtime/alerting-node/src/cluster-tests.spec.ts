@@ -46,17 +46,18 @@ test('a test of the previous receivers fails with the error of the edited file',
   ]);
 });
 
-test('a hanging gateway, a stopped broker and a failure of an older broker are warnings', async () => {
+test('a hanging gateway, a stopped broker and a failure of a peer are warnings', async () => {
   const clock = new FakeClock();
   const gateways = new GatewayTests(clock);
   gateways.watch({ process: 'gateway/hanging', send: () => undefined });
   const cluster = new ClusterTests({
     tester: testerOf('broker', [CHAT]),
     gateways,
-    peers: () => ['old', 'stopped'].map((id) => ({ id, addresses: { grpc: id } })),
+    peers: () => ['failing', 'stopped'].map((id) => ({ id, addresses: { grpc: id } })),
     async callPeer(address) {
       if (address === 'stopped') throw new Fault('unavailable', 'connection refused');
-      return { results: [{ name: 'chat', problem: 'status 403' }] };
+      const results = [{ name: 'chat', problem: 'status 403' }];
+      return { results, tests: { processes: [{ process: 'broker/failing', results, digests: {} }] } };
     },
   });
   const running = cluster.run({ name: '', scope: 'cluster' }, signal);
@@ -64,7 +65,7 @@ test('a hanging gateway, a stopped broker and a failure of an older broker are w
   const { results, tests } = await running;
   expect(results).toEqual([{ name: 'chat' }]);
   expect(listTestWarnings(tests?.processes ?? [])).toEqual([
-    'broker/old cannot send to chat: status 403',
+    'broker/failing cannot send to chat: status 403',
     'broker/stopped sent no test message: connection refused',
     'gateway/hanging sent no test message: no response within 21000 ms',
   ]);

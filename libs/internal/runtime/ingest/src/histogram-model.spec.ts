@@ -198,7 +198,7 @@ test.each([
   ['quota/series-budget.ts', 'usedBytes - histogramBytes', 'usedBytes', 3, DISPLACED],
   ['quota/histogram-quota.ts', 'this.#chargedBytes += bytes;', '', 3, 'histograms exceed a limit'],
 ])('the model finds a bug in %s at %s', { tags: ['full'] }, async (file, from, to, seed, violation) => {
-  const planted = await importWithBug<typeof PRODUCT>(REPLICA, [file, from, to], 'internal.ts');
+  const planted = await importWithBug<typeof PRODUCT>(REPLICA, [file, from, to]);
   const { PartitionReplica, SeriesBudget } = planted;
   const { violations } = await new Model(seed, { ...PRODUCT, PartitionReplica, SeriesBudget }).run();
   expect([...violations]).toContain(violation);

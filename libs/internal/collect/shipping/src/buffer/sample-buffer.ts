@@ -55,7 +55,8 @@ class SampleCodec implements PayloadCodec<ListedBatch> {
 
   /** Returns one object for each id. The sender remembers the objects that it has sent. */
   #keep(list: KeyList): KeyList {
-    const kept = this.#lists.getOrInsertComputed(list.id, () => list.detach());
+    const kept = this.#lists.get(list.id) ?? list.detach();
+    this.#lists.set(list.id, kept);
     return kept;
   }
 }

@@ -55,7 +55,8 @@ export class PeerChannels {
       return;
     }
     const nowMs = this.clock.monotonicMs();
-    const sinceMs = this.#connectingSinceMs.getOrInsertComputed(client, () => nowMs);
+    const sinceMs = this.#connectingSinceMs.get(client) ?? nowMs;
+    this.#connectingSinceMs.set(client, sinceMs);
     if (nowMs - sinceMs < CONNECT_MS_MAX) return;
     client.close();
     this.#clients.delete(address);
