@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { EmbeddedConsul, serveConsul } from '@ringwatch/consul-client';
+import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { silentLogger } from '@ringwatch/kernel';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ConfigReader, ConfigStore, openConfigReader } from './index.ts';

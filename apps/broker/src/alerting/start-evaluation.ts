@@ -97,7 +97,6 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   const ruleListing = new RuleListing({
     evaluator: config.evaluateRules ? evaluator : undefined,
     source,
-    control,
     leader,
     silences,
     routes: new AlertRoutes({ ...config, ...external, notifier, clock }),

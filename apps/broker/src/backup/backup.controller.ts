@@ -1,5 +1,5 @@
 import { Body, Controller, Inject, Query } from '@nestjs/common';
-import { ClusterRollups, partOf, ReplicaSet, ReportRefills } from '@ringwatch/cluster-node';
+import { ClusterRollups, partOf, ReplicaSet } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING, rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics';
 import { Route } from '@ringwatch/service/nest';
@@ -30,7 +30,6 @@ export class BackupController {
   constructor(
     @Inject(ReplicaSet) private readonly partitions: Pick<ReplicaSet, 'count' | 'local' | 'serves'>,
     @Inject(ClusterRollups) private readonly rollups: ClusterRollups,
-    @Inject(ReportRefills) private readonly refills: ReportRefills,
     @Inject(SettingsHolder) private readonly settings: SettingsHolder,
     @Inject(RestoreMode) private readonly restoreMode: RestoreMode,
     @Inject(CONFIG_SYNC_FINDER) private readonly findConfigSync: ConfigSyncFinder,

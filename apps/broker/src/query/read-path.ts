@@ -3,7 +3,6 @@ import type { ChannelCredentials } from '@grpc/grpc-js';
 import { peerStream } from '@ringwatch/broker-client/internal';
 import {
   ServedPartitions,
-  type ControlGroup,
   type CorruptionLog,
   type HistoryMover,
   type MemoryPlan,
@@ -47,7 +46,6 @@ export interface ReadPathOptions {
   readonly readIndex: ReadIndex;
   readonly progress: ProgressMonitor;
   readonly routing: Pick<Routing, 'directory' | 'channels'>;
-  readonly control: ControlGroup;
   readonly retention: RetentionHistory;
   readonly corruption: CorruptionLog;
   readonly blocks?: SealedHistory | undefined;
@@ -74,7 +72,7 @@ export class ReadPath {
   readonly clock: Clock;
 
   constructor(options: ReadPathOptions) {
-    const { process, partitions, control, retention, history, hasAliases, credentials, clock } = options;
+    const { process, partitions, retention, history, hasAliases, credentials, clock } = options;
     const { config, logger, lifecycle, metrics } = process;
     const { directory, channels } = options.routing;
     this.clock = clock;

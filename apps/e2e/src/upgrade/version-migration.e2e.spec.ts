@@ -119,6 +119,7 @@ for (const { release, tags } of RELEASES) {
     const broker = await ChildApp.start({ main, args });
     await expectServing(broker, fixture);
     await pollVersion(broker).toBe(CLUSTER_VERSION);
+    expect((await clusterAt(broker)).members.filter(({ state }) => state === 'active')).toHaveLength(1);
   });
 }
 

@@ -12,7 +12,6 @@ import {
   type SilenceIndex,
 } from '@ringwatch/alerting';
 import { MESSAGE_BYTES_MAX } from '@ringwatch/broker-client';
-import type { ControlGroup } from '@ringwatch/cluster-node';
 import type { GetRulesReply, GetRulesRequest } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import type { LeaderClient } from './leader-client.ts';
@@ -36,7 +35,6 @@ export interface ListingParts {
   /** Undefined if evaluation is turned off. */
   readonly evaluator: RuleEvaluator | undefined;
   readonly source: { readonly isValidating: boolean };
-  readonly control: ControlGroup;
   readonly leader: LeaderClient;
   readonly silences: SilenceIndex;
   readonly routes: AlertRoutes;
@@ -73,7 +71,7 @@ export class RuleListing {
     scope: HostScope,
     bytesMax: number,
   ): Promise<GetRulesReply> {
-    const { evaluator, control, silences, routes, clock } = this.parts;
+    const { evaluator, silences, routes, clock } = this.parts;
     const mayRead = scope.isAll ? undefined : (hostId: string): boolean => scope.has(hostId);
     const options = {
       mayRead,

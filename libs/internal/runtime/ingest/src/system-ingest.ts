@@ -21,7 +21,7 @@ export interface ReportingProcess {
 export class SystemIngest {
   readonly #ingest: Ingest;
 
-  constructor(private readonly options: SystemIngestOptions) {
+  constructor(options: SystemIngestOptions) {
     const { partitions, settings, clock, meter } = options;
     this.#ingest = new Ingest({
       partitions,

@@ -20,7 +20,7 @@ import type { MemberProfile } from './control-entry.ts';
 import type { ControlPort } from './control-port.ts';
 import { controlVotersOf, dutiesOf, HOLD_DOWN_MS, type DutyOptions } from './duties.ts';
 import { FailureDetector, type DetectorOptions, type LivenessReport } from './failure-detector.ts';
-import { isSame, membersBehind, moveGroup, type MovedGroup, type MoveOptions } from './group-moves.ts';
+import { membersBehind, moveGroup, type MovedGroup, type MoveOptions } from './group-moves.ts';
 import { PartitionMover } from './partition-mover.ts';
 
 export interface ReconcilerOptions extends DetectorOptions, DutyOptions, MoveOptions {

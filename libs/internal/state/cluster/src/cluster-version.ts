@@ -57,7 +57,8 @@ export async function migrateCluster(control: MigratedControl): Promise<void> {
   if (!needsMigration(control.state)) return;
   // A stale state may list a member that was removed, which a `join` entry would add again.
   await control.group.readIndex();
-  for (const id of [...control.state.members.keys()]) {
+  // The members change while the entries are applied.
+  for (const id of control.state.members.keys().toArray()) {
     const known = control.state.members.get(id);
     if (known === undefined || known.version >= CLUSTER_VERSION_MIN) continue;
     const { name, addresses, zone, weight, isMigrating, state } = known;

@@ -100,7 +100,6 @@ test('a snapshot keeps the copies and the fence', () => {
   expect(restored.copiesOf(0).get('d')).toBe('copying');
   const late: ControlEntry = { kind: 'copy', id: 'd', partitions: [0], state: 'complete', afterIndex: 0 };
   expect(restored.apply(9, encodeControl(late, 0))?.reason).toBe('stale_report');
-  const moved: ControlEntry = { kind: 'moved', partition: 0, term: 1, replicas: [], learners: [] };
 });
 
 test('50 brokers hold 256 partitions in distinct zones, and the 51st is refused', () => {

@@ -72,7 +72,7 @@ export class BrokerProcess {
     const directory = new PartitionDirectory(locator);
     const probe = (other: number): Promise<void> => broker.call(world.brokers.get(other), async () => {});
     this.#leaders = new LeaderFinder({ ...locator, directory, probe, clock });
-    this.reads = new SimulatedReads({ broker, replicas, directory, state, clock });
+    this.reads = new SimulatedReads({ broker, replicas, directory, clock });
   }
 
   /** Opens the control group and the replicas, in the order of a real broker. */

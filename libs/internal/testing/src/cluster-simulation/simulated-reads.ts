@@ -2,7 +2,6 @@
  * The read path of one simulated process: the production routed reader, peer protocol and local reader, over
  * a model of each replica. Each partition has one host, and a record is a report with its index as timestamp.
  */
-import type { ControlState } from '@ringwatch/cluster';
 import type { PartitionDirectory } from '@ringwatch/cluster-node';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
@@ -20,7 +19,6 @@ export interface ReadsOptions {
   readonly broker: SimulatedBroker<PeerProcess>;
   readonly replicas: SimulatedReplicas;
   readonly directory: PartitionDirectory;
-  readonly state: () => ControlState;
   readonly clock: Clock;
 }
 
@@ -50,7 +48,7 @@ export class SimulatedReads {
   readonly #partitions: readonly number[];
 
   constructor(private readonly options: ReadsOptions) {
-    const { broker, replicas, directory, state, clock } = options;
+    const { broker, replicas, directory, clock } = options;
     const partitionCount = broker.world.founding.partitions;
     this.#partitions = Array.from({ length: partitionCount }, (_, partition) => partition);
     const hosted = {

@@ -87,7 +87,6 @@ test('the table is bounded and idempotent, and is in snapshots', async () => {
   }
   const { silences } = new ControlState(group.state.snapshot());
   expect(silences).toHaveLength(2_000);
-  const { client: _, ...unowned } = silences[0]!;
 });
 
 test("a client's concurrent requests reach the limit, and leave the reserve to others", async () => {

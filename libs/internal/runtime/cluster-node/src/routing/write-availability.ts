@@ -31,7 +31,7 @@ export class WriteAvailability {
   findBlockedHosts(): ((hostId: string) => boolean) | undefined {
     const { partitions, others, leaderOf } = this.options;
     const leaderless = this.#all.filter((partition) => leaderOf(partition) === 0);
-    const fullElsewhere = others.conditions.flatMap(({ fullStores = [] }) => fullStores);
+    const fullElsewhere = others.conditions.flatMap(({ fullStores }) => fullStores);
     const full = [...listFullStores(partitions), ...fullElsewhere];
     if (leaderless.length + full.length === 0) return undefined;
     return (hostId) => {
