@@ -43,6 +43,7 @@ const KERNEL_SYSTEM = new Set(
     'reachable-address.ts',
     'polled-files.ts',
     'handshakes.ts',
+    'send-request.ts',
     'fake.ts',
     'dropping-proxy.ts',
   ].map((file) => `libs/internal/platform/kernel/src/${file}`),

@@ -1,9 +1,7 @@
 /** Calls the gateway. Node completes the TLS handshake, and verifies the CA, before it sends a request. */
-import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
-import { request, type RequestOptions } from 'node:https';
-import { json } from 'node:stream/consumers';
+import type { RequestOptions } from 'node:https';
 import { Fault, FAULT_CODES, sleep, type Clock } from '@ringwatch/kernel';
+import { sendRequest, type ReceivedResponse } from '@ringwatch/kernel/system';
 import { JOIN_PATHS, type EnrolRequest, type HostGrant } from '../join-protocol.ts';
 import { adviseOnRoute, findProxy, openServerTunnel, type ProxyVariables } from './join-route.ts';
 
@@ -50,26 +48,23 @@ export class JoinClient {
 
   async #call(method: string, token: string, body?: string): Promise<HostGrant> {
     const headers = { authorization: `Bearer ${token}`, ...(body && { 'content-type': 'application/json' }) };
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    const options = { method, headers, signal, ca: this.authority, rejectUnauthorized: true, agent: false };
+    const options = { method, headers, ca: this.authority, rejectUnauthorized: true, agent: false };
     const response = await this.#send(options, body).catch((error: unknown) => {
       throw this.#connectionFault(error as NodeJS.ErrnoException);
     });
-    const content = ((await json(response).catch(() => undefined)) ?? {}) as Record<string, unknown>;
-    if (response.statusCode === 200 && isGrant(content)) return content;
+    const content = parseContent(response);
+    if (response.status === 200 && isGrant(content)) return content;
     const code = FAULT_CODES.find((known) => known === content['code']) ?? 'unavailable';
-    const { detail = `the server responded with HTTP ${response.statusCode}`, reason = code } = content;
+    const { detail = `the server responded with HTTP ${response.status}`, reason = code } = content;
     const retry = response.headers['retry-after'] === undefined ? {} : { retryAfterMs: RETRIES.delayMs };
     throw new Fault(code, String(detail), { reason: String(reason), ...retry });
   }
 
-  async #send(options: RequestOptions, body: string | undefined): Promise<IncomingMessage> {
+  async #send(options: RequestOptions, body: string | undefined): Promise<ReceivedResponse> {
     const proxy = findProxy(this.url, this.proxyVariables);
     const tunnel = proxy && { socket: await openServerTunnel(proxy, this.url) };
-    const call = request(new URL(JOIN_PATHS.host, this.url), { ...options, ...tunnel }).end(body);
-    const [response] = (await once(call, 'response')) as [IncomingMessage];
-    call.on('error', () => undefined);
-    return response;
+    const url = new URL(JOIN_PATHS.host, this.url);
+    return sendRequest(url, { ...options, ...tunnel, body, timeoutMs: TIMEOUT_MS });
   }
 
   #connectionFault({ code = '', message }: NodeJS.ErrnoException): Fault {
@@ -87,6 +82,15 @@ export class JoinClient {
     const problem = `the certificate of ${host} is not valid under the given CA (${code})`;
     const detail = `${problem}, so no token was sent; ${remedy}`;
     return new Fault('failed_precondition', detail, { reason: 'join_server_untrusted' });
+  }
+}
+
+/** The response of a proxy may not be JSON. */
+function parseContent({ bytes }: ReceivedResponse): Record<string, unknown> {
+  try {
+    return (JSON.parse(bytes.toString()) ?? {}) as Record<string, unknown>;
+  } catch {
+    return {};
   }
 }
 

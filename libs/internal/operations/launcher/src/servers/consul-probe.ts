@@ -1,9 +1,7 @@
 /** One attempt to use a Consul, with the token and the CA that the apps will use. */
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { get as getHttp, type IncomingMessage } from 'node:http';
-import { get as getHttps, type RequestOptions } from 'node:https';
-import { text as readText } from 'node:stream/consumers';
+import type { RequestOptions } from 'node:https';
+import { sendRequest, type ReceivedResponse } from '@ringwatch/kernel/system';
 import { decodeText } from '@ringwatch/kernel/text';
 import {
   ACCEPTED,
@@ -42,17 +40,7 @@ export async function probeConsul(url: URL, secrets: ConsulSecrets): Promise<Att
   }
   const key = new URL(`${url.pathname.replace(/\/+$/, '')}/v1/kv/ringwatch/config/.meta`, url);
   Object.assign(key, { username: '', password: '' });
-  const get = key.protocol === 'https:' ? getHttps : getHttp;
-  const signal = AbortSignal.timeout(ATTEMPT_MS);
-  try {
-    const request = get(key, { ...options, agent: false, signal });
-    // The timeout may also end the request while its body is read.
-    request.on('error', () => undefined);
-    const [response] = (await once(request, 'response')) as [IncomingMessage];
-    return judge(response, await readText(response).catch(() => ''));
-  } catch (error) {
-    return failedConnection(signal.aborted ? new Error('timed out') : (error as Error));
-  }
+  return sendRequest(key, { ...options, agent: false, timeoutMs: ATTEMPT_MS }).then(judge, failedConnection);
 }
 
 export function readRequestOptions(url: URL, { token, tokenFile, caFile }: ConsulSecrets): RequestOptions {
@@ -64,8 +52,8 @@ export function readRequestOptions(url: URL, { token, tokenFile, caFile }: Consu
   };
 }
 
-function judge({ statusCode = 0, headers }: IncomingMessage, body: string): Attempt {
-  const status = `${statusCode} ${firstLine(body)}`.trimEnd();
+function judge({ status: statusCode, headers, bytes }: ReceivedResponse): Attempt {
+  const status = `${statusCode} ${firstLine(bytes.toString())}`.trimEnd();
   // Without a leader, the response is 500 "No cluster leader". Another server's 5xx may be transient too.
   if (statusCode >= 500) return transient(`returned an error: ${status}`);
   if (statusCode === 403 || statusCode === 401) return permanent(`returned an error: ${status}`);

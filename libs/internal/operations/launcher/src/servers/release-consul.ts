@@ -1,7 +1,5 @@
 /** Frees a Consul for a restored server, whose brokers do not register while it names the former cluster. */
-import { once } from 'node:events';
-import { request as requestHttp, type IncomingMessage } from 'node:http';
-import { request as requestHttps } from 'node:https';
+import { sendRequest } from '@ringwatch/kernel/system';
 import { readRequestOptions, type ConsulSecrets } from './consul-probe.ts';
 import { ATTEMPT_MS } from './probe-attempt.ts';
 
@@ -19,12 +17,7 @@ export async function releaseConsul(urls: string, secrets: ConsulSecrets): Promi
 async function deleteKey(address: string, secrets: ConsulSecrets): Promise<boolean> {
   const url = new URL(address);
   const key = new URL(`${url.pathname.replace(/\/+$/, '')}/v1/kv/ringwatch/founding`, url.origin);
-  const send = key.protocol === 'https:' ? requestHttps : requestHttp;
-  const signal = AbortSignal.timeout(ATTEMPT_MS);
-  const request = send(key, { ...readRequestOptions(url, secrets), method: 'DELETE', agent: false, signal });
-  request.on('error', () => undefined);
-  request.end();
-  const [response] = (await once(request, 'response')) as [IncomingMessage];
-  response.resume();
-  return response.statusCode === 200;
+  const options = { ...readRequestOptions(url, secrets), method: 'DELETE', agent: false };
+  const { status } = await sendRequest(key, { ...options, timeoutMs: ATTEMPT_MS });
+  return status === 200;
 }

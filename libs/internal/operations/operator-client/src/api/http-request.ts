@@ -1,8 +1,5 @@
 /** Sends one HTTP or HTTPS request with the CLI's credentials. */
-import http from 'node:http';
-import https from 'node:https';
-import { buffer } from 'node:stream/consumers';
-import { systemClock } from '@ringwatch/kernel/system';
+import { sendRequest, systemClock } from '@ringwatch/kernel/system';
 import { Certificates, clientOptions, ROLES } from '@ringwatch/tls';
 
 /** The CLI's credentials. */
@@ -36,36 +33,29 @@ export function trustFor(url: URL, credentials: Credentials): ReturnType<typeof 
   return certificates && clientOptions(certificates, { roles: ROLES });
 }
 
-/** Sends a request through `node:http`, because `fetch` cannot wait longer than five minutes. */
-export function send(
+export async function send(
   url: URL,
   target: { readonly method: string; readonly path?: string; readonly signal?: AbortSignal | undefined },
   timeoutMs: number,
   credentials: Credentials,
   content?: Content,
 ): Promise<HttpResponse> {
-  const { request } = url.protocol === 'https:' ? https : http;
-  return new Promise((resolve, reject) => {
-    const deadline = AbortSignal.timeout(timeoutMs);
-    const signal = target.signal === undefined ? deadline : AbortSignal.any([deadline, target.signal]);
-    const { token } = credentials;
-    const trust = trustFor(url, credentials);
-    const { type, payload } = encodeBody(content?.value);
-    const headers = {
-      ...(token !== undefined && { authorization: `Bearer ${token}` }),
-      ...content?.headers,
-      ...(content?.value !== undefined && { 'content-type': type }),
-    };
-    const call = request(url, { ...trust, ...target, signal, headers }, (response) => {
-      buffer(response)
-        .then((bytes) => checkScheme(toResponse(response.statusCode ?? 0, bytes)))
-        .then(resolve, reject);
-    });
-    call.on('error', (error) =>
-      reject(deadline.aborted ? new Error(`timed out after ${timeoutMs / 1_000} s`) : error),
-    );
-    call.end(payload);
+  const { token } = credentials;
+  const trust = trustFor(url, credentials);
+  const { type, payload } = encodeBody(content?.value);
+  const headers = {
+    ...(token !== undefined && { authorization: `Bearer ${token}` }),
+    ...content?.headers,
+    ...(content?.value !== undefined && { 'content-type': type }),
+  };
+  const { status, bytes } = await sendRequest(url, {
+    ...trust,
+    ...target,
+    headers,
+    timeoutMs,
+    body: payload,
   });
+  return checkScheme(toResponse(status, bytes));
 }
 
 /** A request with the wrong scheme has reached no route, so it fails like a connection. */
