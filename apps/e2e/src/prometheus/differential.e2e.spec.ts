@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { startPrometheus, startRedis, type Server } from '../../../../tools/services/index.mjs';
 import { shiftedClockEnv } from '../upgrade/fixture.ts';
 import { describeRequest, sendAll, type ApiRequest, type ApiResponse } from './api-client.ts';
-import { findDifference } from './compare-responses.ts';
+import { findDifference, resultOf } from './compare-responses.ts';
 import { differentialRequests } from './differential-requests.ts';
 import { QuerySystem } from './query-system.ts';
 import { programs, programsNote, required } from './reference-programs.ts';
@@ -25,6 +25,7 @@ const CLOCK_START_MS = (START + 2 * 3_600 + 600) * 1_000;
 /** The log in front of Redis is trimmed only after a window has ended. */
 const SHORT_WINDOW = ['--history-window-seconds', '30'];
 const NO_HEAD = ['--query-head-bytes', '0'];
+const PARTIAL = 'partial response';
 const PARTITIONS = 4;
 const TIMEOUT = { timeout: 1_200_000 };
 
@@ -57,11 +58,6 @@ async function startSystem(flags: readonly string[], brokers = 1): Promise<Query
   const system = await QuerySystem.start(PARTITIONS, flags, brokers);
   systems.push(system);
   return system;
-}
-
-/** Applies to the processes that start from now on. */
-function setClock(timeMs: number): void {
-  for (const [name, value] of Object.entries(shiftedClockEnv(timeMs))) vi.stubEnv(name, value);
 }
 
 /** Puts `reports` only into the system's store. A test awaits the result later. */
@@ -106,9 +102,24 @@ function hasData(request: ApiRequest): boolean {
   return (data as { result: unknown[] }).result.length > 0;
 }
 
+/** Whether Prometheus returns a series of a host. */
+function hasHosts(request: ApiRequest): boolean {
+  return resultOf(expected.get(request) as ApiResponse).some(({ metric }) => metric?.['instance']);
+}
+
+function isPartial({ status, body }: ApiResponse): boolean {
+  return status === 200 && (body.warnings ?? []).some((warning) => warning.startsWith(PARTIAL));
+}
+
+function withoutPartialWarning(response: ApiResponse): ApiResponse {
+  const { warnings = [], ...body } = response.body;
+  const others = warnings.filter((warning) => !warning.startsWith(PARTIAL));
+  return { ...response, body: others.length === 0 ? body : { ...body, warnings: others } };
+}
+
 describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${programsNote})`, TIMEOUT, () => {
   beforeAll(async () => {
-    setClock(CLOCK_START_MS);
+    for (const [name, value] of Object.entries(shiftedClockEnv(CLOCK_START_MS))) vi.stubEnv(name, value);
     const prometheus = await startServer(startPrometheus());
     await writeToPrometheus(prometheus.url, fleet);
     const requests = [...reads, ...formats, ...invalid];
@@ -151,19 +162,16 @@ describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${prog
         olderRedis: await startServer(startRedis()),
         scannedRedis: await startServer(startRedis()),
       };
-      // Any time before a host's first contact may be in Redis, from a former log. This system therefore
-      // meets its hosts at the boundary, so that its log alone can serve the newer reports.
-      setClock(BOUNDARY * 1_000);
-      const scanned = startSystem([...SHORT_WINDOW, ...NO_HEAD, '--redis-url', killedRedis.scannedRedis.url]);
-      await scanned;
-      setClock(CLOCK_START_MS);
       // A system on Redis waits for a window to end, so all systems are prepared at once.
       stored = {
         embedded: storing(all, startSystem([])),
         redis: storing(all, startSystem([...SHORT_WINDOW, '--redis-url', redis.url])),
         olderEmbedded: storing(older, startSystem(LONG_WINDOW)),
         olderRedis: storing(older, startSystem([...SHORT_WINDOW, '--redis-url', killedRedis.olderRedis.url])),
-        scannedRedis: storing(older, scanned),
+        scannedRedis: storing(
+          older,
+          startSystem([...SHORT_WINDOW, ...NO_HEAD, '--redis-url', killedRedis.scannedRedis.url]),
+        ),
         olderCluster: storing(older, startSystem([...LONG_WINDOW, '--query-source', 'peer'], 3)),
       };
     });
@@ -183,35 +191,52 @@ describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${prog
       expect(await differencesAt(await stored.redis)).toEqual([]);
     });
 
-    // The head keeps serving the recent reports that were only in Redis.
-    test.concurrent.for([
-      ['olderRedis', 0],
-      ['scannedRedis', 300],
-    ] as const)(
-      'results across the log and Redis are equal, or warn without Redis: %s',
-      async ([name, partialMin]) => {
-        const system = await stored[name];
-        await system.send(newer);
-        expect(await differencesAt(system)).toEqual([]);
+    /** Adds the newer reports to the log, and kills Redis. @returns the reads that then warn. */
+    async function loseRedis(name: keyof typeof killedRedis): Promise<Set<ApiRequest>> {
+      const system = await stored[name];
+      await system.send(newer);
+      expect(await differencesAt(system)).toEqual([]);
 
-        await killedRedis[name].kill();
-        const responses = await sendAll(await system.api(), reads);
-        const isPartial = ({ status, body }: ApiResponse): boolean =>
-          status === 200 && (body.warnings ?? []).some((warning) => warning.startsWith('partial response'));
-        const complete = reads.filter((_, i) => !isPartial(responses[i] as ApiResponse));
-        expect(
-          differencesOf(
-            complete,
-            responses.filter((response) => !isPartial(response)),
-          ),
-        ).toEqual([]);
-        // The older reports were only in Redis, and the log still serves the newer reports.
-        expect(reads.length - complete.length).toBeGreaterThan(partialMin);
-        expect(
-          complete.filter((request) => request.path === 'query' && hasData(request)).length,
-        ).toBeGreaterThan(50);
-      },
-    );
+      await killedRedis[name].kill();
+      const responses = await sendAll(await system.api(), reads);
+      const partial = new Set(reads.filter((_, i) => isPartial(responses[i] as ApiResponse)));
+      const complete = reads.filter((request) => !partial.has(request));
+      const completeResponses = responses.filter((response) => !isPartial(response));
+      expect(differencesOf(complete, completeResponses)).toEqual([]);
+
+      // The older reports were only in Redis. The log still serves the newer ones, even if it warns.
+      const served = reads.filter((request, i) => {
+        const response = withoutPartialWarning(responses[i] as ApiResponse);
+        return (
+          request.path === 'query' && hasHosts(request) && differencesOf([request], [response]).length === 0
+        );
+      });
+      expect(served.length).toBeGreaterThan(50);
+      return partial;
+    }
+
+    test.concurrent('results across the log and Redis are equal, and the head outlasts Redis', async () => {
+      const partial = await loseRedis('olderRedis');
+      expect(partial.size).toBeGreaterThan(0);
+      const complete = reads.filter((request) => request.path === 'query' && !partial.has(request));
+      expect(complete.filter(hasData).length).toBeGreaterThan(50);
+    });
+
+    // The fleet is a backfill. Redis may have a former log's reports from before a host's first contact.
+    test.concurrent('without Redis and the head, only the times before the first contact warn', async () => {
+      const partial = await loseRedis('scannedRedis');
+      expect(reads.filter((request) => hasHosts(request) && !partial.has(request))).toEqual([]);
+
+      const system = await stored.scannedRedis;
+      const [clock] = await sendAll(await system.api(), [{ path: 'query', params: { query: 'time()' } }]);
+      const [nowSeconds] = ((clock as ApiResponse).body.data as { result: [number, string] }).result;
+      const time = Math.floor(nowSeconds);
+      await system.send([reportOf({ hostId: 'web-1', timestamp: time, metrics: { load1: 7 } })]);
+      const query = 'load1{instance="web-1"}[5s]';
+      const [current] = await sendAll(await system.api(), [{ path: 'query', params: { query, time } }]);
+      expect(current?.body.data).toMatchObject({ result: [{ values: [[time, '7']] }] });
+      expect(current?.body.warnings).toBeUndefined();
+    });
 
     test.concurrent('results are equal when every scan goes to another broker', async () => {
       const system = await stored.olderCluster;
