@@ -28,8 +28,8 @@ async function writeDuring(brokers: readonly ChildApp[], action: () => Promise<v
 // With five brokers, some forward to partitions of which they have no replica.
 test.each([3, 5])('a rolling restart of %i brokers fails no write at the other brokers', async (size) => {
   const cluster = await BrokerCluster.start(size);
-  // The first writes of a new cluster can take longer than the wait for a leader.
-  await expect.poll(() => writeDuring(cluster.brokers, () => delay(LOAD_MS)), READY_WAIT).toEqual([]);
+  await Promise.all(cluster.brokers.map(awaitReady));
+  expect(await writeDuring(cluster.brokers, () => delay(LOAD_MS)), 'the first writes').toEqual([]);
   for (const [index, stopping] of [...cluster.brokers].entries()) {
     const others = cluster.brokers.filter((broker) => broker !== stopping);
     const failures = await writeDuring(others, async () => {
