@@ -15,7 +15,7 @@
  * 7. The client history of the first partitions is linearizable.
  * 8. Every machine can be replaced by an empty one, in sequence, without an operator command.
  */
-import { ControlState, type MemberProfile } from '@ringwatch/cluster';
+import { CLUSTER_VERSION, ControlState, type MemberProfile } from '@ringwatch/cluster';
 import { CONTROL_GROUP_ID, groupIdOf } from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -243,7 +243,11 @@ class Simulation {
     const { time, rules } = this.#world;
     const { settlingMsMax } = this.#scenario;
     const untilMs = time.nowMs + settlingMsMax;
-    const pendingReason = (): string | undefined => rules.pendingReason() ?? this.#operator.pending();
+    const pendingReason = (): string | undefined => {
+      // This comes first, because a migration that is stuck also blocks all moves.
+      if (this.#state.clusterVersion < CLUSTER_VERSION) return 'the cluster version has not risen yet';
+      return rules.pendingReason() ?? this.#operator.pending();
+    };
     for (let why = pendingReason(); why !== undefined; why = pendingReason()) {
       if (time.nowMs > untilMs)
         throw new Violation(`the cluster did not converge within ${settlingMsMax} ms: ${why}`);

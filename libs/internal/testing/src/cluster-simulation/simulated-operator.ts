@@ -140,7 +140,6 @@ export class SimulatedOperator {
 
   /** Returns the operator's unfinished work, or undefined if there is none. */
   pending(): string | undefined {
-    if (this.world.state().clusterVersion < CLUSTER_VERSION) return 'the cluster version has not risen yet';
     const { length } = this.#toReplace;
     return length === 0 ? undefined : `${length} brokers are not replaced yet`;
   }

@@ -6,6 +6,7 @@ export const CONSUL_BUGS: readonly PlantedBug[] = [
     id: 'index-kept',
     title: 'a watch keeps its index after the index of Consul decreased',
     why: 'It blocks on an index of the lost state, and misses current changes.',
+    expected: { violation: /after 16000 ms .* has /, seed: 3 },
     edits: [
       {
         file: 'libs/consul-client/src/watch/follow.ts',
@@ -23,6 +24,7 @@ export const CONSUL_BUGS: readonly PlantedBug[] = [
     id: 'no-jitter',
     title: 'watches retry without jitter',
     why: 'A thundering herd overloads Consul when it returns.',
+    expected: { violation: /the watches retried simultaneously/ },
     edits: [
       {
         file: 'libs/consul-client/src/watch/follow.ts',
@@ -35,6 +37,7 @@ export const CONSUL_BUGS: readonly PlantedBug[] = [
     id: 'no-fencing',
     title: 'a fencing token is the current time, ignoring the stored token',
     why: 'With clock skew a later holder gets a lower token, so it is rejected or a stale holder writes.',
+    expected: { violation: /two holders had the token|the token \d+ was given after/ },
     edits: [
       {
         file: 'libs/consul-client/src/lock/consul-locks.ts',
@@ -47,6 +50,7 @@ export const CONSUL_BUGS: readonly PlantedBug[] = [
     id: 'last-change',
     title: 'a watch waits for the change after the next one',
     why: 'The last of several changes is delivered only when the wait time elapses.',
+    expected: { violation: /after 4000 ms .*=before round 2/ },
     edits: [
       {
         file: 'libs/consul-client/src/watch/follow.ts',
@@ -59,6 +63,7 @@ export const CONSUL_BUGS: readonly PlantedBug[] = [
     id: 'weights',
     title: 'the weights of instances are ignored',
     why: 'A small machine gets as many calls as a large one.',
+    expected: { violation: /of the weight got/ },
     edits: [
       {
         file: 'libs/consul-client/src/balance/picker.ts',

@@ -14,24 +14,13 @@ async function writeBundle(source: string): Promise<string> {
   return bundle;
 }
 
-async function hunt(violation: string) {
-  const bundle = await writeBundle(`export const run = () => (${JSON.stringify({ violation })});`);
-  return firstFailedRun(bundle, { simulate: 'run', count: 1, budgetMs: 60_000 });
-}
-
-test.each(['two leaders in term 3', 'AssertionError: the log has a gap'])(
-  '%s finds a bug',
-  async (violation) => {
-    expect((await hunt(violation)).failed).toEqual({ seed: 1, violation });
-  },
-);
-
-test.each(['TypeError: Invalid URL', 'at 2.0 s: a query failed: [internal] mark is not defined'])(
-  '%s finds no bug',
-  async (violation) => {
-    await expect(hunt(violation)).rejects.toThrow('seed 1 crashed');
-  },
-);
+test('the search starts at the first seed, and stops at the first violation', async () => {
+  const bundle = await writeBundle(
+    'export const run = ({ seed }) => ({ violation: seed % 3 === 0 ? "two leaders" : undefined });',
+  );
+  const hunt = await firstFailedRun(bundle, { simulate: 'run', firstSeed: 4, count: 9, budgetMs: 60_000 });
+  expect(hunt).toEqual({ failed: { seed: 6, violation: 'two leaders' }, runs: 3 });
+});
 
 test('scenarios that cannot be imported find no bug', async () => {
   const bundle = await writeBundle("import './missing.mjs';");

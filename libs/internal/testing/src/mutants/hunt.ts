@@ -16,9 +16,9 @@ export interface FailedRun {
 export interface HuntOptions {
   /** Name of the function that the bundle exports. */
   readonly simulate: string;
+  readonly firstSeed: number;
   readonly count: number;
   readonly budgetMs: number;
-  readonly expectedCrash?: RegExp | undefined;
 }
 
 const SCENARIOS_MS_MAX = 60_000;
@@ -51,15 +51,15 @@ export function failedScenarios(bundle: string, folder: string): Promise<string[
 }
 
 /**
- * Runs seeds 1 to `count` with a simulator bundle, until one fails or the time budget is spent.
- * @throws if a run crashes or is stuck.
+ * Runs `count` seeds with a simulator bundle, until one fails or the time budget is spent.
+ * @throws if the simulator exits or is stuck.
  */
 export function firstFailedRun(
   bundle: string,
-  { simulate, count, budgetMs, expectedCrash }: HuntOptions,
+  { simulate, firstSeed, count, budgetMs }: HuntOptions,
 ): Promise<{ readonly failed: FailedRun | undefined; readonly runs: number }> {
   return new Promise((resolve, reject) => {
-    const child = fork(runner, [bundle, simulate, `${count}`], {
+    const child = fork(runner, [bundle, simulate, `${firstSeed}`, `${count}`], {
       execArgv: ['--conditions=@ringwatch/source'],
     });
     let runs = 0;
@@ -70,7 +70,7 @@ export function firstFailedRun(
       child.kill('SIGKILL');
     };
     const stuck = (): void => {
-      reject(new Error(`seed ${runs + 1} did not finish within ${RUN_MS_MAX / 1_000} s`));
+      reject(new Error(`seed ${firstSeed + runs} did not finish within ${RUN_MS_MAX / 1_000} s`));
       stop();
     };
     const budget = setTimeout(stop, budgetMs);
@@ -79,10 +79,7 @@ export function firstFailedRun(
       runs++;
       clearTimeout(patience);
       patience = setTimeout(stuck, RUN_MS_MAX);
-      if (violation === undefined) return;
-      const isExpected = expectedCrash?.test(violation) ?? false;
-      if (isCrash(violation) && !isExpected) reject(new Error(`seed ${seed} crashed: ${violation}`));
-      else failed = { seed, violation };
+      if (violation !== undefined) failed = { seed, violation };
     });
     child.on('error', reject);
     child.on('exit', (code) => {

@@ -1,7 +1,7 @@
 /**
  * `nx run raft-node:mutants` and `replica:mutants`: mutation testing of the simulations. Each bug is planted
- * in its own scratch copy and must be found within ten minutes, by a simulated run (whose seed is printed) or
- * by a conformance scenario. An unmodified copy must pass first.
+ * in its own scratch copy and must cause its own violation within ten minutes, in a conformance scenario or
+ * in a simulated run (whose seed is printed). An unmodified copy must pass first.
  *
  * Options: `--bug ID,ID` selects bugs, `--minutes M` sets the time limit, `--seeds N` sets the number of
  * seeds for the unmodified copy, and `--keep` keeps the copies.
@@ -13,10 +13,7 @@ import { failedScenarios, firstFailedRun } from './hunt.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { ScratchCopy } from './scratch-copy.ts';
 import { SUBJECTS } from './subjects.ts';
-
-const SCENARIOS_NAMED_MAX = 3;
-/** Time limit for simulated runs after a scenario has already found the bug. */
-const RUNS_BESIDE_MS_MAX = 60_000;
+import { judgeFailures, scenarioFailure } from './verdict.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -32,51 +29,30 @@ const subject = SUBJECTS[positionals[0] ?? ''];
 if (subject === undefined) throw new Error(`usage: main.js ${Object.keys(SUBJECTS).join('|')}`);
 const { packages, simulator, scenarios, cleanSeeds } = subject;
 
-/** Returns a printable description of the failure found in a copy, or undefined if there is none. */
-async function search(bug: PlantedBug | undefined, count: number): Promise<string | undefined> {
-  const copy = new ScratchCopy(packages, bug);
-  // A crash does not count as finding the bug, but the other search may still find it.
-  const reportCrash = (error: unknown): undefined => {
-    if (bug === undefined) throw error;
-    stdout.write(`  ${String(error)}\n`);
-  };
-  try {
-    const failing: string[] = [];
-    if (scenarios !== undefined) {
-      const program = await copy.bundle(scenarios.program);
-      for (const folder of scenarios.folders) {
-        const files = await failedScenarios(program, folder).catch(reportCrash);
-        failing.push(...(files ?? []));
-      }
-    }
-    const beganMs = systemClock.monotonicMs();
-    const runsMs = failing.length > 0 ? Math.min(budgetMs, RUNS_BESIDE_MS_MAX) : budgetMs;
-    const bundle = await copy.bundle(simulator.file);
-    const hunt = await firstFailedRun(bundle, {
-      simulate: simulator.simulate,
-      count,
-      budgetMs: runsMs,
-      expectedCrash: bug?.expectedCrash,
-    }).catch(reportCrash);
-    const failed = hunt?.failed;
-    const seconds = ((systemClock.monotonicMs() - beganMs) / 1_000).toFixed(1);
-    const found = [
-      ...(failing.length > 0 ? [`conformance: ${named(failing)}`] : []),
-      ...(failed === undefined ? [] : [`seed ${failed.seed} after ${seconds} s: ${failed.violation}`]),
-    ];
-    if (hunt !== undefined && failed === undefined)
-      stdout.write(`  ${hunt.runs} runs passed in ${seconds} s\n`);
-    return found.length === 0 ? undefined : found.join('\n  ');
-  } finally {
-    if (values.keep) stdout.write(`  ${copy.folder}\n`);
-    else copy.remove();
+/** Returns the failed scenarios of a copy, or else the violation of its first failed run. */
+async function findFailures(copy: ScratchCopy, firstSeed: number, count: number): Promise<string[]> {
+  if (scenarios !== undefined) {
+    const files = await failedScenarios(await copy.bundle(scenarios.program), scenarios.folder);
+    if (files.length > 0) return files.map(scenarioFailure);
   }
+  const bundle = await copy.bundle(simulator.file);
+  const beganMs = systemClock.monotonicMs();
+  const hunt = await firstFailedRun(bundle, { simulate: simulator.simulate, firstSeed, count, budgetMs });
+  const seconds = ((systemClock.monotonicMs() - beganMs) / 1_000).toFixed(1);
+  stdout.write(`  ${hunt.runs} runs in ${seconds} s\n`);
+  return hunt.failed === undefined ? [] : [`seed ${hunt.failed.seed}: ${hunt.failed.violation}`];
 }
 
-function named(failing: readonly string[]): string {
-  const shown = failing.slice(0, SCENARIOS_NAMED_MAX).join(', ');
-  const rest = failing.length - SCENARIOS_NAMED_MAX;
-  return rest > 0 ? `${shown} and ${rest} more` : shown;
+/** Prints and returns the failures of a copy with `bug`. */
+async function search(bug: PlantedBug | undefined, count: number): Promise<string[]> {
+  const copy = new ScratchCopy(packages, bug);
+  const failures = await findFailures(copy, bug?.expected.seed ?? 1, count).catch((error: unknown) => [
+    String(error),
+  ]);
+  for (const failure of failures) stdout.write(`  ${failure}\n`);
+  if (values.keep) stdout.write(`  ${copy.folder}\n`);
+  else copy.remove();
+  return failures;
 }
 
 const bugs = subject.bugs.filter(({ id }) => values.bug === undefined || values.bug.split(',').includes(id));
@@ -84,16 +60,14 @@ if (bugs.length === 0) throw new Error(`unknown bug ID ${values.bug}`);
 
 let failed = 0;
 stdout.write('the copy without a bug\n');
-const wrong = await search(undefined, Number(values.seeds ?? cleanSeeds));
-if (wrong !== undefined) {
-  stdout.write(`  ${wrong}\n`);
-  failed++;
-}
+const cleanFailures = await search(undefined, Number(values.seeds ?? cleanSeeds));
+if (cleanFailures.length > 0) failed++;
 for (const bug of bugs) {
   stdout.write(`bug ${bug.id}: ${bug.title}\n`);
-  const found = await search(bug, Number.MAX_SAFE_INTEGER);
-  stdout.write(`  ${found ?? 'NOT FOUND'}\n`);
-  if (found === undefined) failed++;
+  const problem = judgeFailures(bug, await search(bug, Number.MAX_SAFE_INTEGER));
+  if (problem === undefined) continue;
+  stdout.write(`  ${problem}\n`);
+  failed++;
 }
 const total = bugs.length + 1;
 stdout.write(`${total - failed} passed, ${failed} failed\n`);

@@ -4,13 +4,19 @@
  */
 import type { Edit } from '../../../../../tools/services/planted-bug.mjs';
 
+export interface Expectation {
+  /** The violation, failed scenario or crash that the bug causes. Any other failure fails the run. */
+  readonly violation: RegExp;
+  /** The seed at which the search starts, because it is known to find the bug. Default: 1. */
+  readonly seed?: number;
+}
+
 export interface PlantedBug {
   /** The bug's number in its source list, or a short name. */
   readonly id: string;
   readonly title: string;
   /** The consequence of the bug, and where else it has occurred. */
   readonly why: string;
-  /** Set if the bug itself causes a crash. No other crash counts as finding it. */
-  readonly expectedCrash?: RegExp;
+  readonly expected: Expectation;
   readonly edits: readonly Edit[];
 }

@@ -6,6 +6,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '1',
     title: 'a leader commits entries of an older term by counting replicas',
     why: 'Figure 8 of the Raft paper: the next leader may lack them. LogCabin #44, PySyncObj #169.',
+    expected: { violation: /could be elected without it/ },
     edits: [
       {
         file: 'libs/raft/src/log.ts',
@@ -18,6 +19,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '2',
     title: 'a leader counts its own entry before it is durable',
     why: 'The majority is one disk short, so a crash can lose an acknowledged entry. etcd #14370.',
+    expected: { violation: /which is not durable on a majority/, seed: 2 },
     edits: [
       {
         file: 'libs/raft/src/raft.ts',
@@ -34,6 +36,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '3',
     title: 'a second membership change is accepted before the first is applied',
     why: 'Two single-server changes can yield disjoint majorities. raft-dev 2015, hydro #3192.',
+    expected: { violation: /scenario interaction\/second_change_while_pending\.txt/ },
     edits: [
       {
         file: 'libs/raft/src/proposal.ts',
@@ -46,12 +49,14 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '7',
     title: 'a node that installs a snapshot keeps its old membership',
     why: 'It computes majorities from an obsolete configuration. openraft #1808.',
+    expected: { violation: /the members are .* expected /, seed: 2 },
     edits: [{ file: 'libs/raft/src/follower.ts', find: 'raft.adopt(snapshot.confState);', replace: '' }],
   },
   {
     id: '9',
     title: 'a leader serves reads without confirming its leadership',
     why: 'A deposed leader serves stale data. etcd #741, Consul, Xraft #40.',
+    expected: { violation: /a read that began after \d+ was committed was served at/, seed: 22 },
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
@@ -64,6 +69,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '10',
     title: 'a new leader serves reads before it has committed in its term',
     why: 'Its commit index may lag behind what the previous leader acknowledged. etcd #7331, TiKV #6340.',
+    expected: { violation: /a read that began after \d+ was committed was served at/ },
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
@@ -76,6 +82,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '11',
     title: 'responses to earlier heartbeats confirm later reads',
     why: 'They prove leadership before the read arrived, not after. etcd #20418, #21399.',
+    expected: { violation: /a read that began after \d+ was committed was served at/, seed: 144 },
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
@@ -91,6 +98,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
       'The entry was truncated and rewritten meanwhile, so it looks the same but is not durable.',
       'The driver delivers acknowledgements in write order, so only a scenario finds this bug.',
     ].join(' '),
+    expected: { violation: /scenario interaction\/late_write_of_old_term\.txt/ },
     edits: [
       {
         file: 'libs/raft/src/step.ts',
@@ -103,6 +111,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '20',
     title: 'a stale append truncates later entries',
     why: 'Acknowledged entries disappear temporarily. PySyncObj #166, RaftOS #25, WRaft #118.',
+    expected: { violation: /which is not durable on a majority/ },
     edits: [
       {
         file: 'libs/raft/src/log.ts',
@@ -115,6 +124,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: 'old-vote',
     title: 'votes of an earlier term are counted',
     why: 'The voters may have voted for another node since, which gives two leaders in one term.',
+    expected: { violation: /scenario interaction\/vote_of_earlier_term\.txt/ },
     edits: [
       {
         file: 'libs/raft/src/step.ts',
@@ -129,6 +139,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: 'old-answer',
     title: 'append responses from an earlier term are counted',
     why: 'Entries that the follower has since replaced are considered committed.',
+    expected: { violation: /scenario interaction\/append_response_of_earlier_term\.txt/ },
     edits: [
       {
         file: 'libs/raft/src/step.ts',
@@ -143,6 +154,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: 'old-leader',
     title: 'a follower accepts a leader of an earlier term',
     why: 'It lets a deposed leader write into its log, and does not campaign against it.',
+    expected: { violation: /scenario interaction\/heartbeat_of_earlier_term\.txt/ },
     edits: [
       {
         file: 'libs/raft/src/step.ts',
@@ -157,6 +169,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: 'old-pre-vote',
     title: 'a pre-vote of a lower term gets no rejection',
     why: 'A node that was isolated never learns the new term, and campaigns for ever.',
+    expected: { violation: /scenario interaction\/pre_vote_of_lower_term\.txt/ },
     edits: [
       {
         file: 'libs/raft/src/step.ts',
@@ -169,6 +182,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: 'old-grant',
     title: 'a pre-vote granted for the current term is counted for the next one',
     why: 'This defeats pre-vote, which keeps an isolated node from disrupting the others.',
+    expected: { violation: /scenario interaction\/stale_pre_vote_grant\.txt/ },
     edits: [
       {
         file: 'libs/raft/src/candidate.ts',
@@ -181,6 +195,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: 'lone-leader',
     title: 'a leader does not check that it still has a quorum',
     why: 'An isolated leader never steps down, and its clients wait forever. Thesis §6.2.',
+    expected: { violation: /still leads group \d+ while isolated/, seed: 2 },
     edits: [
       {
         file: 'libs/raft/src/leader.ts',

@@ -6,6 +6,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: '4',
     title: 'a vote is not persisted',
     why: 'After a crash a node votes a second time in the same term. hashicorp/raft #661, Xraft #33.',
+    expected: { violation: /has lost its vote/ },
     edits: [
       {
         file: 'libs/raft-node/src/group/group-writer.ts',
@@ -18,6 +19,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: '13',
     title: 'term, vote and commit index become durable before the entries that came with them',
     why: 'After a crash in between the log ends before its commit index. etcd #8455, #11888, #13929.',
+    expected: { violation: /cannot commit index \d+: the log ends at/ },
     edits: [
       {
         file: 'libs/raft-node/src/group/group-writer.ts',
@@ -42,6 +44,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: '14',
     title: 'a snapshot records the index at which it was requested, not that of its state',
     why: 'Entries in between are applied once more after a restart. etcd #13766.',
+    expected: { violation: /has a different state at/, seed: 3 },
     edits: [
       {
         file: 'libs/raft-node/src/group/snapshot-taker.ts',
@@ -65,6 +68,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: '21',
     title: 'the log is opened for append after a torn write',
     why: 'The next replay stops at the torn write and loses later acknowledged entries. cqlite #1390.',
+    expected: { violation: /lost its log: .* invalid frame/ },
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal-replay.ts',
@@ -80,6 +84,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: '22',
     title: 'corruption in the middle of the log is treated as a torn write',
     why: 'The log is truncated there, and later committed entries are lost. PAR, FAST 2018.',
+    expected: { violation: /has lost entry \d+ of term \d+, which it acknowledged/ },
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal-replay.ts',
@@ -92,6 +97,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: 'clean-pages',
     title: 'replayed data is synced without being rewritten',
     why: 'After a failed sync the kernel marks the pages clean. Rebello et al., USENIX ATC 2020.',
+    expected: { violation: /lost its log: .* the log ends at frame/ },
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal.ts',
@@ -104,6 +110,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: 'no-sync',
     title: 'the log is written and never synced',
     why: 'A crash loses acknowledged entries. This verifies that the simulated disk drops unsynced data.',
+    expected: { violation: /lost its log: .* the log ends at frame/ },
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal.ts',
@@ -116,6 +123,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: 'no-pre-vote',
     title: 'a node campaigns without a pre-vote',
     why: 'An isolated node returns with a higher term and deposes a healthy leader.',
+    expected: { violation: /changed the term of group \d+ when it rejoined/, seed: 38 },
     edits: [
       {
         file: 'libs/raft-node/src/group/group-options.ts',

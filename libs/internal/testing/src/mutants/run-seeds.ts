@@ -2,7 +2,7 @@
  * Runs a bundled simulation seed by seed and reports each result to the parent. It is a separate process,
  * because a planted bug may cause an endless loop.
  *
- * usage: run-seeds.js BUNDLE FUNCTION COUNT
+ * usage: run-seeds.js BUNDLE FUNCTION FIRST_SEED COUNT
  */
 import { pathToFileURL } from 'node:url';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -20,9 +20,9 @@ export interface Run extends Outcome {
   readonly seed: number;
 }
 
-const [bundle = '', name = '', count = '1'] = process.argv.slice(2);
+const [bundle = '', name = '', first = '1', count = '1'] = process.argv.slice(2);
 const simulate = ((await import(pathToFileURL(bundle).href)) as Record<string, Simulate>)[name] as Simulate;
-for (let seed = 1; seed <= Number(count); seed++) {
+for (let seed = Number(first); seed - Number(first) < Number(count); seed++) {
   const { violation } = await simulate({ seed, clock: systemClock });
   await new Promise<void>((resolve) => {
     process.send?.({ seed, violation } satisfies Run, () => resolve());

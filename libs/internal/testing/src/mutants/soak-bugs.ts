@@ -7,7 +7,7 @@ export const SOAK_BUGS: readonly PlantedBug[] = [
     title: 'the log is truncated up to a snapshot, although the state retains older entries',
     why: 'After a restart, the reports before the snapshot are in no log.',
     // A query decodes another entry in place of the truncated one.
-    expectedCrash: /RangeError.*Block\.reportAt/s,
+    expected: { violation: /RangeError.*Block\.reportAt/s },
     edits: [
       {
         file: 'libs/raft-node/src/group/snapshot-taker.ts',
@@ -20,6 +20,7 @@ export const SOAK_BUGS: readonly PlantedBug[] = [
     id: 'forgotten',
     title: 'a snapshot lacks the newest trimmed timestamp of a host',
     why: 'A late report is accepted after a restart.',
+    expected: { violation: /entry \d+ changed its outcomes/ },
     edits: [
       {
         file: 'libs/internal/state/partition/src/snapshot.ts',
@@ -31,7 +32,8 @@ export const SOAK_BUGS: readonly PlantedBug[] = [
   {
     id: 'steps',
     title: 'a restart applies the log in one go',
-    why: 'If the process exits every few minutes, no snapshot ever takes effect and the log fills up.',
+    why: 'With a restart every few minutes, no snapshot takes effect, and the full log refuses reports.',
+    expected: { violation: /\d+ reports are unacknowledged/, seed: 3 },
     edits: [
       {
         file: 'libs/raft-node/src/group/group-options.ts',

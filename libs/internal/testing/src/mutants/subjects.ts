@@ -1,5 +1,4 @@
 /** A target of mutation testing: its packages, its planted bugs and the tests that must find them. */
-import { env } from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { CORE_BUGS } from './raft-core-bugs.ts';
 import { DRIVER_BUGS } from './raft-driver-bugs.ts';
@@ -19,12 +18,10 @@ export interface Subject {
   /** A module, relative to the root of the workspace, and its function that runs a seed. */
   readonly simulator: { readonly file: string; readonly simulate: string };
   /** A program that runs the scenarios in the folder `RAFT_CONFORMANCE_DIR`. */
-  readonly scenarios?: { readonly program: string; readonly folders: readonly string[] };
+  readonly scenarios?: { readonly program: string; readonly folder: string };
   /** Number of seeds to run on the unmodified copy. */
   readonly cleanSeeds: number;
 }
-
-const otherScenarios = env['RAFT_CONFORMANCE_DIR'] ?? '';
 
 export const SUBJECTS: Readonly<Record<string, Subject>> = {
   raft: {
@@ -38,10 +35,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     },
     scenarios: {
       program: 'libs/raft/conformance/main.ts',
-      folders: [
-        fileURLToPath(new URL('../../../../raft/testdata', import.meta.url)),
-        ...(otherScenarios === '' ? [] : [otherScenarios]),
-      ],
+      folder: fileURLToPath(new URL('../../../../raft/testdata', import.meta.url)),
     },
     cleanSeeds: 300,
   },
