@@ -256,12 +256,14 @@ class Simulation {
   #stayingDown(): SimulatedNode[] {
     const random = this.#random;
     if (random.next() >= PARTIAL_HEAL_RATIO) return [];
-    const lost = this.#nodes.filter(({ isLost }) => isLost).length;
+    // A node detects a flipped bit only at its next start, so it may not be lost yet.
+    const isIntact = (node: SimulatedNode): boolean => node.disk.counters.bitFlips === 0;
+    const lost = this.#nodes.filter((node) => !isIntact(node)).length;
     const voters = this.#faults.includes('membership') ? VOTERS_MIN : this.#voters;
     const most = Math.floor((voters - 1) / 2) - lost;
     const first = randomBelow(random, this.#nodes.length);
     const inTurn = [...this.#nodes.slice(first), ...this.#nodes.slice(0, first)];
-    return inTurn.filter(({ isLost }) => !isLost).slice(0, Math.max(0, most));
+    return inTurn.filter(isIntact).slice(0, Math.max(0, most));
   }
 
   /**
