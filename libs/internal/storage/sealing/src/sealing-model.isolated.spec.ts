@@ -210,9 +210,9 @@ test('the model finds the planted bug: a restart trusts the clock', async () => 
 });
 
 /** The other planted bugs lose or revive rows. */
-const VIOLATIONS: Record<string, string | RegExp> = {
-  // A write may meet the surviving report as a duplicate before a read returns it.
-  'a deletion of series skips the windows': /wrong (rows|outcomes)/,
+const VIOLATIONS: Record<string, string> = {
+  // A write meets the surviving report as a duplicate before a read returns it.
+  'a deletion of series skips the windows': 'wrong outcomes',
   'no block expires': 'unexpired blocks',
   'a restart finds no catalogue': 'unreadable reports',
   'the leftovers of a crash stay': 'wrong objects',
