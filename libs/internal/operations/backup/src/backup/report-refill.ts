@@ -20,7 +20,8 @@ import type { RefillTarget } from './refill-target.ts';
 const BATCH_MAX = { reports: 2_048, bytes: 1024 * 1024 };
 
 const REMEDY = 'restore again with the rights "operate" and "read"';
-const LOGGED_WARNING = `reports that expired while the log still has them count as duplicates, and stay missing; ${REMEDY}`;
+const LOGGED_WARNING =
+  'reports that expired while the log still has them count as duplicates, and stay missing; ' + REMEDY;
 
 type Page = readonly (PlainReport | SampleLine)[];
 
