@@ -33,8 +33,10 @@ const addressOption = (): Option =>
   new Option('--address <name...>', 'host names and IP addresses that HTTPS clients use');
 const hostsOption = (): Option =>
   new Option('--hosts <glob...>', 'limit an agent to these hosts; * matches any text');
-const daysOption = (): Option =>
-  new Option('--days <number>', 'days until the certificate expires; default: 90');
+const daysOption = (fallback: string): Option =>
+  new Option('--days <number>', `days until the certificate expires; default: ${fallback}`);
+
+const DAY_MS = 86_400_000;
 
 /** Loaded on demand, because the X.509 library is larger than the rest of the CLI. */
 const loadCaModule = () => import('@ringwatch/tls/authority');
@@ -62,7 +64,7 @@ export function addCertificateCommands(program: Command, { print }: CommandConte
     .command('issue <role> <name>')
     .description(`issue a certificate for a process; roles: ${ROLES.join(', ')}`)
     .addOption(authorityOption())
-    .addOption(daysOption())
+    .addOption(daysOption('until the CA expires'))
     .option('--to <folder>', 'output folder, for --certificates; default: certificates/ROLE-NAME')
     .addOption(addressOption())
     .addOption(hostsOption())
@@ -71,25 +73,31 @@ export function addCertificateCommands(program: Command, { print }: CommandConte
         throw new Failure(`unknown role ${role}: expected one of ${ROLES.join(', ')}`, EXIT.usage);
       const applicant = { role: role as Role, name, addresses: address, hosts };
       const target = to ?? join('certificates', `${role}-${name}`);
-      await printCertificates([target], print, (folder) => issue(authority, applicant, folder, days));
+      await printCertificates([target], print, (folder) =>
+        issue(authority, applicant, folder, parseDays(days)),
+      );
     });
 
   certs
     .command('renew <folder...>')
     .description('renew certificates in place; running processes reload them')
     .addOption(authorityOption())
-    .addOption(daysOption())
+    .addOption(daysOption('its previous lifetime'))
     .addOption(addressOption())
     .action(async (folders: readonly string[], { authority, days, address }: Flags) => {
       // Validate every folder before renewing any.
       const found = folders.map((folder) => ({ folder, ...read(folder) }));
-      const { cluster } = await (await loadCaModule()).CertificateAuthority.open(authority);
+      const { cluster, expiresAtMs } = await (await loadCaModule()).CertificateAuthority.open(authority);
       const foreign = found.find((one) => one.cluster !== cluster);
       if (foreign !== undefined)
         throw new Failure(`${foreign.folder} is for the cluster ${foreign.cluster}, not ${cluster}`);
       await printCertificates(folders, print, (folder) => {
-        const { applicant } = read(folder);
-        return issue(authority, { ...applicant, addresses: address ?? applicant.addresses }, folder, days);
+        const { applicant, lifetimeDays } = read(folder);
+        // The last day covers the time until the certificate is issued.
+        const endsBeforeCa = Date.now() + (lifetimeDays + 1) * DAY_MS < expiresAtMs;
+        const keptDays = endsBeforeCa ? lifetimeDays : undefined;
+        const subject = { ...applicant, addresses: address ?? applicant.addresses };
+        return issue(authority, subject, folder, parseDays(days) ?? keptDays);
       });
     });
 
@@ -139,23 +147,27 @@ function describe(folder: string): string {
   return `${folder}: ${names} until ${new Date(validTo).toISOString()}${limitText(applicant)}`;
 }
 
+function parseDays(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^[1-9]\d{0,3}$/.test(text)) return Number(text);
+  throw new Failure(`--days must be an integer from 1 to 9999, got "${text}"`, EXIT.usage);
+}
+
 /** @returns a line that describes the new certificate. */
 async function issue(
   folder: string,
   applicant: CertificateSubject,
   to: string,
-  days = '90',
+  days: number | undefined,
 ): Promise<string> {
-  if (!/^[1-9]\d{0,3}$/.test(days))
-    throw new Failure(`--days must be an integer from 1 to 9999, got "${days}"`, EXIT.usage);
   const { CertificateAuthority, writeCertificates } = await loadCaModule();
   const authority = await CertificateAuthority.open(folder);
-  const texts = await authority.issue(applicant, Number(days));
+  const texts = await authority.issue(applicant, days);
   const copies = keepForeignCertificates(to, texts.ca);
   if (copies !== undefined)
     process.stderr.write(`warning: ${to} had the files of another CA; they are kept in ${copies}\n`);
   await writeCertificates(to, texts);
-  const validity = `valid for ${plural(Number(days), 'day')}${limitText(applicant)}`;
+  const validity = `valid for ${plural(read(to).lifetimeDays, 'day')}${limitText(applicant)}`;
   return `issued ${to} for ${applicant.role} ${applicant.name} of ${authority.cluster}, ${validity}`;
 }
 
@@ -166,12 +178,13 @@ function limitText({ hosts }: CertificateSubject): string {
 function read(folder: string) {
   const path = join(folder, CERTIFICATE_FILES.certificate);
   if (!existsSync(path)) throw new Failure(`${path} does not exist`);
-  const { subjectAltName, validTo } = parse(path);
+  const { subjectAltName, validFrom, validTo } = parse(path);
   const member = memberIn(subjectAltName);
   if (member === undefined) throw new Failure(`${path} has no single ringwatch:// member URI`);
   const { cluster, ...named } = member;
   const applicant = { ...named, addresses: addressesIn(subjectAltName), hosts: hostLimitIn(subjectAltName) };
-  return { applicant, cluster, validTo };
+  const lifetimeDays = Math.max(1, Math.round((Date.parse(validTo) - Date.parse(validFrom)) / DAY_MS));
+  return { applicant, cluster, validTo, lifetimeDays };
 }
 
 function parse(path: string): X509Certificate {

@@ -4,6 +4,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer as createTlsServer } from 'node:tls';
 import { ConsulKv } from '../index.ts';
+import { systemClock } from '@ringwatch/kernel/system';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { Certificates, clientOptions, memberAt, serverOptions } from '@ringwatch/tls';
 import { guardedGrpc } from '@ringwatch/tls/grpc';
@@ -37,9 +38,12 @@ test('the next Consul request uses the renewed certificate despite keep-alive co
 
 test('a gRPC connection is closed when its certificate expires', async () => {
   const authority = await newAuthority();
-  const agent = await memberOf(authority, 'agent');
+  const agent = Certificates.open(await certify(authority, 'agent', 'a', 90), {
+    clock: systemClock,
+    readsOnce: true,
+  });
   const clock = new FakeClock(agent.current.expiresAtMs - 200);
-  const broker = Certificates.open(await certify(authority, 'broker', 'b', 100), { clock, readsOnce: true });
+  const broker = Certificates.open(await certify(authority, 'broker', 'b'), { clock, readsOnce: true });
   const server = createTlsServer(serverOptions(broker));
   guardedGrpc(broker).onSecureServer(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -189,13 +189,16 @@ test('a receivers file is copied with the files that it names, wherever they are
   expect(warnings).toEqual([expect.stringContaining('built_in_inhibitions')]);
 });
 
-test('a certificate is renewed after a day, and after each step of a CA rotation', async () => {
+test.each([
+  ['with certificate-days is renewed after a day, and', 'certificate-days: 90', 6],
+  ['of the default lifetime is renewed only', '', 4],
+])('a certificate %s after each step of a CA rotation', async (_name, key, count) => {
   const workstation = new Workstation();
   vi.useFakeTimers({ toFake: ['Date'] });
   onTestFinished(() => void vi.useRealTimers());
   const deployAfter = async (hours: number): Promise<string> => {
     vi.setSystemTime(Date.now() + hours * 3_600_000);
-    await workstation.deploy(ONE_MACHINE);
+    await workstation.deploy(ONE_MACHINE + key);
     return workstation.read(BROKER_CERTIFICATE);
   };
   const first = await deployAfter(0);
@@ -205,7 +208,7 @@ test('a certificate is renewed after a day, and after each step of a CA rotation
     await rotateCaKey(join(workstation.out, 'secrets/authority'));
     seen.add(await deployAfter(0));
   }
-  expect(seen.size).toBe(6);
+  expect(seen.size).toBe(count);
   const { publicKey } = new X509Certificate(workstation.read('secrets/authority/ca.pem'));
   expect(new X509Certificate(workstation.read(BROKER_CERTIFICATE)).verify(publicKey)).toBe(true);
 });
@@ -267,9 +270,10 @@ test('push.sh refuses an unknown machine, and the files of an interrupted run', 
 test('the inventory sets the lifetime of the certificates, and the result names their expiry', async () => {
   const workstation = new Workstation();
   for (const [key, days] of [
-    ['', 90],
+    ['', 3_650],
     ['certificate-days: 730', 730],
     ['certificate-days: 30', 30],
+    ['', 3_650],
   ] as const) {
     const { certificatesExpire } = await workstation.deploy(ONE_MACHINE + key);
     const certificate = workstation.read(BROKER_CERTIFICATE);

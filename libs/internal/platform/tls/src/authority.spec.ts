@@ -1,7 +1,8 @@
+import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { CertificateAuthority, rotateCaKey, writeCertificates } from './authority.ts';
 import { checkCertificates } from './certificate-set.ts';
 
@@ -15,7 +16,19 @@ test('a reopened CA issues valid certificates', async () => {
   expect(opened.certificate).toBe(created.certificate);
   const set = checkCertificates(await opened.issue({ role: 'broker', name: 'b1' }), Date.now());
   expect(set.member).toEqual({ cluster: 'prod', role: 'broker', name: 'b1' });
-  expect(Math.round((set.expiresAtMs - Date.now()) / DAY_MS)).toBe(90);
+  expect(Math.round((set.expiresAtMs - Date.now()) / DAY_MS)).toBe(3_650);
+});
+
+test('a certificate never outlives its CA, and an expired CA issues none', async () => {
+  const authority = await CertificateAuthority.create(newFolder(), 'prod');
+  const member = { role: 'broker', name: 'b1' } as const;
+  onTestFinished(() => void vi.useRealTimers());
+  vi.setSystemTime(authority.expiresAtMs - 10 * DAY_MS);
+  const { certificate } = await authority.issue(member);
+  expect(Date.parse(new X509Certificate(certificate).validTo)).toBe(authority.expiresAtMs);
+  await expect(authority.issue(member, 11)).rejects.toMatchObject({ reason: 'authority_ends' });
+  vi.setSystemTime(authority.expiresAtMs + 1);
+  await expect(authority.issue(member)).rejects.toMatchObject({ reason: 'authority_ends' });
 });
 
 test('a folder holds one CA, whose key only its owner can read', async () => {
@@ -59,6 +72,7 @@ test('key rotation takes three steps, and certificates renewed between them stay
 test.each([
   ['ten hours ahead', DAY_MS * (10 / 24)],
   ['in the past', -15 * 365 * DAY_MS],
+  ['six years ago', -6 * 365 * DAY_MS],
   ['almost ten years ago', -3_600 * DAY_MS],
 ])('a CA that was created %s is extended once, and keeps its key', async (_name, offsetMs) => {
   const folder = newFolder();

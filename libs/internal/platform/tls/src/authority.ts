@@ -2,7 +2,7 @@
  * A small certificate authority (CA) for clusters that have none. It is a folder with `ca.pem`, which every
  * process needs, and `ca-key.pem`, which no process needs: keep that key off the cluster's machines.
  *
- * 1. Each certificate is short-lived and names one member of the CA's cluster.
+ * 1. Each certificate names one member of the CA's cluster, and never outlives the CA.
  * 2. Only the owner can read key files.
  * 3. Key rotation has three steps: trust both keys, issue with the new key, remove the old key. All
  *    certificates must be renewed between steps. An interrupted step can be repeated.
@@ -36,8 +36,9 @@ import { uriOf, type TlsMember } from './tls-member.ts';
 
 export { createPinnedCertificate, type PinnedCertificate } from './pinned-certificate.ts';
 
-export const DAYS_DEFAULT = 90;
 const AUTHORITY_DAYS = 3_650;
+/** A system that receives the CA's certificate today can run unattended for five years. */
+const AUTHORITY_REMAINING_DAYS_MIN = 1_830;
 const DAY_MS = 86_400_000;
 /** Certificates are backdated by this much to tolerate clock skew. */
 const BACKDATE_MS = 3_600_000;
@@ -111,16 +112,22 @@ export class CertificateAuthority {
     return this.issuer.subject.slice(SUBJECT.length);
   }
 
+  /** The expiry of the issuing certificate: Unix milliseconds. */
+  get expiresAtMs(): number {
+    return this.issuer.notAfter.getTime();
+  }
+
   /**
-   * Extends the validity of a self-signed CA that cannot issue a certificate now, because it expires soon or
-   * was created under a wrong clock. The key stays, so peers with the earlier certificate accept new ones.
+   * Extends the validity of a self-signed CA that expires within five years, or that is not valid yet because
+   * it was created under a wrong clock.
+   * The key stays, so peers with the earlier certificate accept new ones.
    * @returns the earlier validity, or undefined if nothing was changed.
    */
   static async extend(folder: string): Promise<Lifetime | undefined> {
     const { certificate, issuer, key } = await CertificateAuthority.open(folder);
     const { notBefore, notAfter } = issuer;
-    // The extra day covers the time until the certificates are issued.
-    const isUsable = notBefore.getTime() <= Date.now() && notAfter >= lifetime(DAYS_DEFAULT + 1).notAfter;
+    const required = lifetime(AUTHORITY_REMAINING_DAYS_MIN);
+    const isUsable = notBefore.getTime() <= Date.now() && notAfter >= required.notAfter;
     if (isUsable || issuer.issuer !== issuer.subject) return undefined;
     const wanted = lifetime(AUTHORITY_DAYS);
     const extended = await X509CertificateGenerator.create({
@@ -142,24 +149,30 @@ export class CertificateAuthority {
     return { notBefore, notAfter };
   }
 
-  /** Issues a certificate with a new key. @throws {Fault} `invalid_argument` for an invalid name. */
+  /**
+   * Issues a certificate with a new key.
+   * @param days the lifetime. Default: until the CA expires.
+   * @throws {Fault} `invalid_argument` for an invalid name, or a lifetime beyond that of the CA.
+   */
   async issue(
     { addresses = [], hosts, ...member }: CertificateSubject,
-    days = DAYS_DEFAULT,
+    days?: number,
   ): Promise<CertificateTexts> {
     if (hosts !== undefined && member.role !== 'agent') {
       const detail = `cannot limit ${member.role} ${member.name} to hosts: only the role agent has a limit`;
       throw new Fault('invalid_argument', detail, { reason: 'bad_host_limit' });
     }
     const uris = [uriOf({ ...member, cluster: this.cluster }), ...(hosts ? hostLimitUris(hosts) : [])];
-    const { notAfter } = lifetime(days);
+    const { notBefore, notAfter } = lifetime(days ?? 0);
     if (notAfter > this.issuer.notAfter) {
-      const detail = `the CA expires on ${this.issuer.notAfter.toISOString()}: request a shorter lifetime`;
-      throw new Fault('invalid_argument', detail, { reason: 'authority_ends' });
+      const cause = `the CA is valid only until ${this.issuer.notAfter.toISOString()}`;
+      const remedy = 'request a shorter lifetime, or run "ringwatch certs replace-ca"';
+      throw new Fault('invalid_argument', `${cause}: ${remedy}`, { reason: 'authority_ends' });
     }
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
     const certificate = await X509CertificateGenerator.create({
-      ...lifetime(days),
+      notBefore,
+      notAfter: days === undefined ? this.issuer.notAfter : notAfter,
       serialNumber: serialNumber(),
       subject: `${SUBJECT}${member.name}`,
       issuer: `${SUBJECT}${this.cluster}`,

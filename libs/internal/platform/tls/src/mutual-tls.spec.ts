@@ -82,7 +82,7 @@ async function resumes(options: ConnectionOptions): Promise<boolean> {
 test('sessions are not resumed, and an expired certificate is refused', async () => {
   const agent = clientOptions(await memberOf(authority, 'agent'), asBroker);
   expect(await resumes(agent)).toBe(false);
-  aheadMs = 100 * DAY_MS;
+  aheadMs = authority.expiresAtMs + DAY_MS - Date.now();
   expect(await said(agent)).not.toBe('welcome');
   aheadMs = 0;
   expect(refusals.at(-1)).toContain('whose certificate has expired');

@@ -45,7 +45,7 @@ export const CERTIFICATE_NAME: ValueFormat = {
   expected: 'a host name or an IP address, without a scheme or a port',
 };
 
-/** The upper limit is half of the CA's lifetime. */
+/** The upper limit is five years, which the CA has left after each run. */
 export const CERTIFICATE_DAYS: ValueFormat = {
   accepts: (text) => /^\d+$/.test(text) && Number(text) >= 7 && Number(text) <= 1_825,
   expected: 'a number of days from 7 to 1825, without a unit',

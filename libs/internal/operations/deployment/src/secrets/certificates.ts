@@ -12,15 +12,19 @@ import {
   type CertificateTexts,
   type Role,
 } from '@ringwatch/tls';
-import { CertificateAuthority, DAYS_DEFAULT, type CertificateSubject } from '@ringwatch/tls/authority';
+import { CertificateAuthority, type CertificateSubject } from '@ringwatch/tls/authority';
 import { toCanonicalName } from '../inventory/value-formats.ts';
 import type { OutputFolder } from '../output-folder.ts';
 
 export const AUTHORITY = 'secrets/authority';
 const CERTIFICATES = 'secrets/certificates';
 const DAY_MS = 86_400_000;
-/** A run renews every certificate that is older than a day. Two runs in a row thus write the same files. */
-const REMAINING_MS_MIN = (DAYS_DEFAULT - 1) * DAY_MS;
+
+/** The lifetime of a certificate that expires before its CA. */
+export interface Lifetime {
+  readonly days: number;
+  readonly isRenewalDue: (remainingDays: number) => boolean;
+}
 
 export interface Holder {
   readonly role: Role;
@@ -44,21 +48,15 @@ export class Issuer {
     private readonly folder: OutputFolder,
     private readonly authority: CertificateAuthority,
     private readonly publicKey: KeyObject,
-    private readonly remainingMsMin: number,
     /** The validity that the CA's certificate had, if it was reissued on opening. */
     readonly formerValidity: { readonly notBefore: Date; readonly notAfter: Date } | undefined,
   ) {}
 
   /**
    * Opens or creates the CA, and reissues its certificate if that is not valid for long enough.
-   * @param remainingMsMin a certificate with less validity left is renewed.
    * @throws {Fault} if the CA is lost, or of another cluster.
    */
-  static async open(
-    folder: OutputFolder,
-    cluster: string,
-    remainingMsMin = REMAINING_MS_MIN,
-  ): Promise<Issuer> {
+  static async open(folder: OutputFolder, cluster: string): Promise<Issuer> {
     if (!folder.has(AUTHORITY)) await createAuthority(folder, cluster);
     const formerValidity = await CertificateAuthority.extend(folder.resolve(AUTHORITY));
     const authority = await CertificateAuthority.open(folder.resolve(AUTHORITY));
@@ -68,18 +66,18 @@ export class Issuer {
       throw new Fault('invalid_argument', `cannot deploy the cluster ${cluster}: ${cause}; ${remedy}`);
     }
     const publicKey = createPublicKey(folder.read(`${AUTHORITY}/ca-key.pem`));
-    return new Issuer(folder, authority, publicKey, remainingMsMin, formerValidity);
+    return new Issuer(folder, authority, publicKey, formerValidity);
   }
 
   /**
    * Returns the subject's certificate, which is issued if it is missing, old or outdated.
-   * @param days a lifetime other than the default. A certificate is then current only on its first day.
+   * @param lifetime default: until the CA expires.
    */
-  async ensure(subject: CertificateSubject, days?: number): Promise<CertificateTexts> {
+  async ensure(subject: CertificateSubject, lifetime?: Lifetime): Promise<CertificateTexts> {
     const path = certificateFolderOf(subject);
     const existing = this.#read(path);
-    if (existing !== undefined && this.#isCurrent(existing, subject, days)) return existing;
-    const texts = await this.authority.issue(subject, days);
+    if (existing !== undefined && this.#isCurrent(existing, subject, lifetime)) return existing;
+    const texts = await this.authority.issue(subject, lifetime?.days);
     for (const [kind, file] of Object.entries(CERTIFICATE_FILES))
       await this.folder.writeSecret(`${path}/${file}`, texts[kind as keyof CertificateTexts]);
     return texts;
@@ -103,17 +101,17 @@ export class Issuer {
   #isCurrent(
     texts: CertificateTexts,
     { addresses = [], hosts = [] }: CertificateSubject,
-    days?: number,
+    lifetime?: Lifetime,
   ): boolean {
     const certificate = new X509Certificate(texts.certificate);
     const { subjectAltName, validTo } = certificate;
-    const remainingMs = Date.parse(validTo) - systemClock.nowMs();
-    const isRecent =
-      days === undefined ? remainingMs > this.remainingMsMin : Math.abs(remainingMs - days * DAY_MS) < DAY_MS;
+    const expiresAtMs = Date.parse(validTo);
+    const remainingDays = (expiresAtMs - systemClock.nowMs()) / DAY_MS;
+    const isDue = lifetime?.isRenewalDue(remainingDays) ?? expiresAtMs !== this.authority.expiresAtMs;
     // Each step of a CA rotation changes either the trusted certificates or the issuing key.
     const hasCurrentCa = texts.ca === this.authority.certificate && certificate.verify(this.publicKey);
     const hasAddresses = isSameList(addressesIn(subjectAltName).map(toCanonicalName), addresses);
-    return isRecent && hasCurrentCa && hasAddresses && isSameList(hostLimitIn(subjectAltName) ?? [], hosts);
+    return !isDue && hasCurrentCa && hasAddresses && isSameList(hostLimitIn(subjectAltName) ?? [], hosts);
   }
 }
 

@@ -1,12 +1,15 @@
 /** The secrets of `ringwatch start --listen`, in the layout of a deployment's `secrets`. */
 import type { CertificateSubject } from '@ringwatch/tls/authority';
 import { OutputFolder } from '../output-folder.ts';
-import { AUTHORITY, certificateFolderOf, Issuer, type Holder } from './certificates.ts';
+import { AUTHORITY, certificateFolderOf, Issuer, type Holder, type Lifetime } from './certificates.ts';
 import { ACCESS_FILE, ensureTokens, tokenFileOf } from './tokens.ts';
 
 const CLUSTER = 'ringwatch';
-/** A browser that does not trust the CA warns again of each new certificate, so renewals are rare. */
-const RENEWAL_REMAINING_MS = 30 * 86_400_000;
+/**
+ * The launcher has the CA's key, so it renews its own certificates. A browser that does not trust the CA
+ * warns again of each new certificate, so renewals are rare.
+ */
+const LIFETIME: Lifetime = { days: 90, isRenewalDue: (remainingDays) => remainingDays <= 30 };
 const OPERATOR_TOKEN = 'operator';
 const GATEWAY_TOKEN = 'gateway';
 
@@ -43,8 +46,8 @@ export class LocalSecrets {
    * @returns a warning if the CA's certificate was reissued.
    */
   async ensureCertificates(subjects: readonly CertificateSubject[]): Promise<string[]> {
-    const issuer = await Issuer.open(this.#folder, CLUSTER, RENEWAL_REMAINING_MS);
-    for (const subject of subjects) await issuer.ensure(subject);
+    const issuer = await Issuer.open(this.#folder, CLUSTER);
+    for (const subject of subjects) await issuer.ensure(subject, LIFETIME);
     if (issuer.formerValidity === undefined) return [];
     const { notBefore, notAfter } = issuer.formerValidity;
     const validity = `valid from ${notBefore.toISOString()} to ${notAfter.toISOString()}`;

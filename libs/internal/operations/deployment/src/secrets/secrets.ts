@@ -8,7 +8,7 @@ import type { OutputFolder } from '../output-folder.ts';
 import { CONSUL_POLICIES, type Server } from '../output/consul-policies.ts';
 import { listRedisServices, type RedisUser } from '../output/redis-acl.ts';
 import { ensureConsulToken, ensureRedisPassword, type ConsulToken } from './backend-logins.ts';
-import { certificateFolderOf, type Holder, type Issuer } from './certificates.ts';
+import { certificateFolderOf, type Holder, type Issuer, type Lifetime } from './certificates.ts';
 import { ACCESS_FILE, ensureTokens, tokenFileOf, type TokenRequest } from './tokens.ts';
 
 const SESSION_KEY_ID_BYTES = 6;
@@ -50,8 +50,9 @@ export async function ensureSecrets(
 ): Promise<Secrets> {
   const warnings = await ensureTokens(folder, listTokenRequests(inventory));
   const certificates = new Map<string, CertificateTexts>();
+  const lifetime = readLifetime(inventory);
   for (const subject of listSubjects(inventory))
-    certificates.set(certificateFolderOf(subject), await issuer.ensure(subject, inventory.certificateDays));
+    certificates.set(certificateFolderOf(subject), await issuer.ensure(subject, lifetime));
   const expiriesMs = Array.from(certificates.values(), ({ certificate }) =>
     Date.parse(new X509Certificate(certificate).validTo),
   );
@@ -74,6 +75,12 @@ export async function ensureSecrets(
     tokenOf: (name) => folder.read(tokenFileOf(name)),
     warnings,
   };
+}
+
+/** A run renews every certificate that is older than a day. Two runs in a row thus write the same files. */
+function readLifetime({ certificateDays: days }: Inventory): Lifetime | undefined {
+  if (days === undefined) return undefined;
+  return { days, isRenewalDue: (remainingDays) => Math.abs(remainingDays - days) >= 1 };
 }
 
 function listTokenRequests(inventory: Inventory): TokenRequest[] {
