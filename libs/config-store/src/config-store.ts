@@ -29,6 +29,7 @@ import type { HistoryVersion } from './history/history.ts';
 import { ModeSwitch } from './mode/mode-switch.ts';
 import type { ApplyRequest, ApplyResult } from './plan/apply.ts';
 import type { Plan, PlanRequest } from './plan/plan.ts';
+import { repeatRevocations } from './repeat-revocations.ts';
 import type { SourceStatus } from './source-status.ts';
 import type { ConfigVersion } from './version.ts';
 
@@ -89,6 +90,7 @@ export class ConfigStore {
   readonly #logger: Logger;
   #relaying: Promise<void> = Promise.resolve();
   #purging: Promise<void> = Promise.resolve();
+  #revoking: Promise<void> = Promise.resolve();
 
   constructor(options: ConfigStoreOptions) {
     const { kv, copy, clock = systemClock, logger = silentLogger } = options;
@@ -113,6 +115,8 @@ export class ConfigStore {
   /** Starts the reader and the relay. Resolves once any source has been read, or after 5 s. Never rejects. */
   async start(): Promise<void> {
     await this.#reader.start();
+    const parts = { reader: this.#reader, writer: this.#writer, clock: this.#clock, logger: this.#logger };
+    this.#revoking = repeatRevocations(parts, this.#end.signal);
     this.#relaying = this.#relay.run(this.#end.signal);
     this.#purging = purgeDashboards(this.#authority, this.#clock, this.#logger, this.#end.signal);
   }
@@ -262,7 +266,7 @@ export class ConfigStore {
   /** Stops the reader and the relay. */
   async close(): Promise<void> {
     this.#end.abort();
-    await Promise.all([this.#reader.close(), this.#relaying, this.#purging]);
+    await Promise.all([this.#reader.close(), this.#relaying, this.#purging, this.#revoking]);
   }
 
   async #unlessUnavailable<T>(read: () => Promise<T>, family?: Family): Promise<T | 'unavailable'> {

@@ -9,6 +9,7 @@
  * 5. A route must name an existing storage cluster. Deleting that cluster later is not prevented; brokers
  * then report that its reports are waiting.
  * 6. A query route must name an existing query storage, and a storage that a route uses cannot be deleted.
+ * 7. A write of the access rules keeps their revocations.
  */
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -22,6 +23,7 @@ import { plan, type Plan, type PlanRequest } from './plan/plan.ts';
 import { compareVersions, formatVersion, NO_VERSION, type ConfigVersion } from './version.ts';
 import { exists, type Change } from './write/change.ts';
 import { SETTINGS_REFERENCES, targetMissing, targetOf } from './write/references.ts';
+import { addRevocations } from './write/revocations.ts';
 import { contended, documentOf } from './write/transaction.ts';
 import { normalizeDocument } from './write/normalize.ts';
 import { checkChange, type AlertRuleChecks, type WriteChecks } from './write/write-checks.ts';
@@ -196,7 +198,7 @@ export class ConfigWriter {
   async #write(
     family: Family,
     key: string,
-    text: string | undefined,
+    given: string | undefined,
     { ifVersion, by, reason, dryRun = false, allowBroken = false }: WriteOptions,
   ): Promise<WriteResult> {
     const author = { by, reason: checkReason(reason) };
@@ -204,6 +206,11 @@ export class ConfigWriter {
       const read = await this.#authority.read(family, key);
       const current = read.document?.text === undefined ? undefined : read.document;
       checkVersion(read, current, ifVersion);
+      const text = await addRevocations(
+        this.#authority,
+        { family, key, text: given, read },
+        this.#clock.nowMs(),
+      );
       if (text === undefined && !exists(read)) throw missing(family, key);
       if (current !== undefined && current.text === text) {
         return {

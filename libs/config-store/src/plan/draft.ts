@@ -22,6 +22,7 @@ import {
   type Reference,
 } from '../write/references.ts';
 import { normalizeDocument } from '../write/normalize.ts';
+import { addRevocations } from '../write/revocations.ts';
 import { checkChange, type WriteChecks } from '../write/write-checks.ts';
 
 const ISSUES_PER_DOCUMENT_MAX = 20;
@@ -63,7 +64,7 @@ export class Draft {
 
   constructor(
     private readonly authority: SourceOfTruth,
-    clock: Clock,
+    private readonly clock: Clock,
   ) {
     this.#slices = new TimeSlices(clock, () => true);
   }
@@ -99,8 +100,11 @@ export class Draft {
     const { key } = named;
     this.#proposed.set(idOf({ family, key }), value !== undefined);
     const read = (await this.stored(family)).get(key) ?? ABSENT;
-    const text = value === undefined ? undefined : this.#textOf(family, key, value);
-    if (value !== undefined && text === undefined) return read;
+    const given = value === undefined ? undefined : this.#textOf(family, key, value);
+    if (value !== undefined && given === undefined) return read;
+    const text = await addRevocations(this.authority, { family, key, text: given, read }, this.clock.nowMs());
+    if (text !== given)
+      this.warnings.push(`${idOf({ family, key })} keeps revocations that the new value lacks`);
     if (read.unreadable === undefined && read.document?.text === text) this.unchanged += 1;
     else this.#changes.push({ family, key, text, read });
     return read;

@@ -24,6 +24,7 @@ export {
 export { checkNewDates } from './access-dates.ts';
 export { createTokenRule, DEFAULT_ROLES } from './new-rules.ts';
 export { normalizeAccess } from './normalize-access.ts';
+export { keepRevocations } from './revocations.ts';
 export { claimValues, DEFAULT_CLAIM, findIssuer, isSameIssuer } from './claims.ts';
 export type { OidcGrant } from './oidc-grant.ts';
 export { SESSION_LIFETIME_MS, SignOuts, type SignOut } from './sign-outs.ts';
