@@ -39,6 +39,7 @@ const KERNEL_SYSTEM = new Set(
     'system.ts',
     'blank-file.ts',
     'file-lock.ts',
+    'folders.ts',
     'process-identity.ts',
     'reachable-address.ts',
     'polled-files.ts',

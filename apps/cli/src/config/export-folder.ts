@@ -172,19 +172,18 @@ function fileOf(folder: string, { family, key }: Omit<Document, 'value'>): strin
 function keepPrevious(folder: string, file: string): void {
   if (!existsSync(file)) return;
   const copy = join(folder, PREVIOUS, relative(folder, file));
-  mkdirSync(dirname(copy), { recursive: true });
+  mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
   writeFileSync(join(folder, PREVIOUS, '.gitignore'), '*\n');
   // The earlier copy may be read-only.
   rmSync(copy, { force: true });
   copyFileSync(file, copy);
 }
 
-/** Replaces the file atomically. Only the owner may read access rules, which hold token hashes. */
+/** Replaces the file atomically. Only the owner may read it, because it can hold token hashes. */
 function writeDocument(folder: string, document: Document): void {
   const temporary = join(folder, document.family, `.export-${process.pid}.tmp`);
   mkdirSync(join(folder, document.family), { recursive: true });
-  const mode = document.family === 'access' ? 0o600 : 0o666;
-  writeFileSync(temporary, formatDocument(document.value), { mode });
+  writeFileSync(temporary, formatDocument(document.value), { mode: 0o600 });
   renameSync(temporary, fileOf(folder, document));
 }
 

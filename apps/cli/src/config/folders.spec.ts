@@ -1,4 +1,13 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { idOf, type ConfigApi } from '@ringwatch/operator-client';
@@ -82,6 +91,7 @@ test('an export names keys that differ only in case, and protects access rules',
   const { warnings } = writeFolder(folder, FLAGS, [flag('web'), flag('Web')], { dryRun: true });
   expect(warnings).toEqual([expect.stringContaining('feature-flags/web and feature-flags/Web differ')]);
   writeFolder(folder, ['access'], [{ family: 'access', key: 'rules', value: {} }], {});
+  for (const file of globSync(join(folder, '*/*.json'))) expect(statSync(file).mode & 0o777).toBe(0o600);
   expect(statSync(join(folder, 'access/rules.json')).mode & 0o777).toBe(0o600);
 });
 

@@ -8,7 +8,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { toFault } from '@ringwatch/kernel';
-import { isBlankFile } from '@ringwatch/kernel/system';
+import { isBlankFile, NON_OWNER_PERMISSIONS } from '@ringwatch/kernel/system';
 import {
   announce,
   awaitLeaders,
@@ -145,6 +145,7 @@ export async function launch(invocation: Invocation): Promise<void> {
 
 async function requireFiles({ receivers, data }: StartOptions): Promise<void> {
   if (receivers !== undefined) await requireReceivers(receivers);
+  process.umask(NON_OWNER_PERMISSIONS);
   const refusal = folderRefusal(data);
   if (refusal !== undefined) fail(EXIT.unavailable, `the data folder ${data} cannot be used: ${refusal}`);
   const ownFile = receiversFileIn(data);

@@ -3,7 +3,6 @@
  * (`@ringwatch/kernel/system`). Only adapters and apps may import this module, which the linter enforces.
  * Core packages receive the ports as arguments.
  */
-import { mkdirSync, statSync } from 'node:fs';
 import { open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { assert } from './assert.ts';
@@ -11,6 +10,7 @@ import { TIMER_MAX_MS, type Clock } from './clock.ts';
 import type { Random } from './random.ts';
 
 export { acquireFileLock } from './file-lock.ts';
+export { makeFolder, makePrivate, makePrivateFolder, NON_OWNER_PERMISSIONS } from './folders.ts';
 export { Handshakes } from './handshakes.ts';
 export { PolledFiles } from './polled-files.ts';
 export { identifyProcess, isProcessAlive } from './process-identity.ts';
@@ -31,27 +31,6 @@ export const systemClock: Clock = {
 
 /** `Math.random`. Suitable for jitter, not for secrets. */
 export const systemRandom: Random = { next: () => Math.random() };
-
-/**
- * Creates a folder and any missing parents. Node's recursive `mkdir` loops forever on file systems that do
- * not allow new folders, such as /proc.
- * @throws the error of `mkdirSync`.
- */
-export function makeFolder(path: string): void {
-  try {
-    mkdirSync(path);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'EEXIST' && isFolder(path)) return;
-    if (code !== 'ENOENT' || isFolder(dirname(path))) throw error;
-    makeFolder(dirname(path));
-    makeFolder(path);
-  }
-}
-
-function isFolder(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
-}
 
 /**
  * Atomically replaces the content of a small file, with mode 0600. The new content is durable when the

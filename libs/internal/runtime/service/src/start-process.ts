@@ -1,7 +1,7 @@
 /** The entry point of every main program: wires up configuration, logs, metrics, readiness and lifecycle. */
 import { isLoopback, toFault, type Clock, type Fault } from '@ringwatch/kernel';
 import type { z } from 'zod';
-import { systemClock } from '@ringwatch/kernel/system';
+import { NON_OWNER_PERMISSIONS, systemClock } from '@ringwatch/kernel/system';
 import { Access, type AccessOptions } from './access.ts';
 import { BUILD } from './build.ts';
 import { describeConfig, type ConfigSchema } from './config/config-field.ts';
@@ -129,13 +129,16 @@ export const EXIT_UNAVAILABLE = 69;
  * opened resources, and exits with 69, or with 78 for a configuration error.
  */
 export async function runService(
-  service: Pick<ServiceProcess, 'logger' | 'lifecycle'> & Partial<Pick<ServiceProcess, 'config'>>,
+  service: Pick<ServiceProcess, 'logger' | 'lifecycle'> & Partial<Pick<ServiceProcess, 'name' | 'config'>>,
   start: () => Promise<unknown>,
 ): Promise<void> {
   const { logger, lifecycle } = service;
   const { dataDir, listen } = (service.config ?? {}) as NetworkConfig & { readonly dataDir?: string };
   try {
-    if (dataDir !== undefined) prepareDataFolder(dataDir);
+    if (dataDir !== undefined) {
+      process.umask(NON_OWNER_PERMISSIONS);
+      prepareDataFolder(dataDir, service.name);
+    }
     if (listen !== undefined && isDnsName(listen)) {
       await waitUntilResolvable(listen, { clock: systemClock, logger, signal: lifecycle.signal });
       if (lifecycle.signal.aborted) return;

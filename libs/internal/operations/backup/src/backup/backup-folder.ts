@@ -5,6 +5,7 @@
 import { createReadStream } from 'node:fs';
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { makePrivateFolder } from '@ringwatch/kernel/system';
 import { EXIT, Failure, type Retention } from '@ringwatch/operator-client';
 import { verifyFile, type BackupFile, type PartFile, type PartStore } from './part-files.ts';
 
@@ -42,19 +43,21 @@ export interface Backup {
 export const BACKUP_VERSIONS = { withoutSamples: 2, withSamples: 3, withSampleRollups: 4 };
 const VERSION_MAX = BACKUP_VERSIONS.withSampleRollups;
 const INDEX = 'backup.json';
+const FILE_OPTIONS = { flush: true, mode: 0o600 };
 
 /** @throws {Failure} when `folder` is not empty. */
 export async function createBackupFolder(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   if ((await readdir(folder)).length > 0)
     throw new Failure(`${folder} is not empty: a backup needs a folder of its own`, EXIT.usage);
+  makePrivateFolder(folder);
 }
 
 export function partsIn(folder: string): PartStore {
   const pathOf = (name: string): string => join(folder, basename(name));
   return {
     pathOf,
-    write: (name, content, mode) => writeFile(pathOf(name), content, { flush: true, mode }),
+    write: (name, content) => writeFile(pathOf(name), content, FILE_OPTIONS),
     read: ({ name }) => createReadStream(pathOf(name)),
   };
 }
@@ -72,7 +75,7 @@ export function filesOf({
 /** Completes the backup. */
 export async function writeIndex(folder: string, backup: Backup): Promise<void> {
   const index = join(folder, INDEX);
-  await writeFile(`${index}.part`, `${JSON.stringify(backup, undefined, 2)}\n`, { flush: true });
+  await writeFile(`${index}.part`, `${JSON.stringify(backup, undefined, 2)}\n`, FILE_OPTIONS);
   await rename(`${index}.part`, index);
 }
 

@@ -8,8 +8,7 @@ import { Failure } from '@ringwatch/operator-client';
 export interface PartStore {
   /** Names a file in messages. */
   pathOf(name: string): string;
-  /** @param mode permissions, before the umask. */
-  write(name: string, content: AsyncIterable<Uint8Array>, mode: number): Promise<void>;
+  write(name: string, content: AsyncIterable<Uint8Array>): Promise<void>;
   read(file: BackupFile): AsyncIterable<Uint8Array>;
 }
 
@@ -28,8 +27,6 @@ export interface PartFile extends BackupFile {
 const FILE_CHARS = 512 * 1024 * 1024;
 
 interface FileOptions {
-  /** Permissions, before the umask. */
-  readonly mode: number;
   readonly fileChars: number;
 }
 
@@ -41,13 +38,13 @@ export async function writePart(
   store: PartStore,
   part: string,
   pages: AsyncIterable<Page>,
-  { mode = 0o666, fileChars = FILE_CHARS }: Partial<FileOptions> = {},
+  { fileChars = FILE_CHARS }: Partial<FileOptions> = {},
 ): Promise<PartFile[]> {
   const rest = pages[Symbol.asyncIterator]();
   const files: PartFile[] = [];
   for (let page = await rest.next(); page.done !== true; page = await rest.next()) {
     const name = `${part}-${String(files.length + 1).padStart(5, '0')}.ndjson.gz`;
-    const write = (content: AsyncIterable<Buffer>): Promise<void> => store.write(name, content, mode);
+    const write = (content: AsyncIterable<Buffer>): Promise<void> => store.write(name, content);
     files.push({ name, ...(await writeOneFile(write, fileChars, page.value, rest)) });
   }
   return files;

@@ -44,8 +44,6 @@ const DEADLINE_MS = 60_000;
 export const END_OF_TIME = 1e11;
 /** Gaps in the rollups that are listed one by one. */
 const ROLLUP_GAPS_MAX = 20;
-/** The configuration has token hashes and server addresses, and the server's files have its secrets. */
-const OWNER_ONLY = { mode: 0o600 };
 
 /** The history that the blocks of an incremental backup lack. Times are Unix seconds. */
 export interface Remainder {
@@ -83,9 +81,9 @@ export async function writeParts(
     const source = new BackupSource(broker, queries, options);
     const system = await source.describe();
     await source.checkClock(system);
-    const configuration = await writePart(store, 'configuration', source.configuration(system), OWNER_ONLY);
+    const configuration = await writePart(store, 'configuration', source.configuration(system));
     const silences = await writePart(store, 'silences', source.silences(system));
-    const server = await writePart(store, 'server', source.server(), OWNER_ONLY);
+    const server = await writePart(store, 'server', source.server());
     const retirements = await writePart(store, 'retirements', source.retirements());
     const hostFiles = await writePart(store, 'hosts', source.hosts());
     const stored = new StoredReports(queries, select('reported'), log);

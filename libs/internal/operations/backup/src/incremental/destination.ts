@@ -1,9 +1,8 @@
 /** Opens the folder or the S3 URL of incremental backups. */
 import { existsSync } from 'node:fs';
-import { chmod, mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { openBucket, type BucketAddress, type S3Address } from '@ringwatch/history-blocks';
-import { systemClock } from '@ringwatch/kernel/system';
+import { makePrivateFolder, systemClock } from '@ringwatch/kernel/system';
 import { EXIT, Failure } from '@ringwatch/operator-client';
 import { Repository } from './repository.ts';
 
@@ -47,16 +46,11 @@ export async function withRepository<T>(
   }
 }
 
-/**
- * Only the owner may read the parts in a folder, because the configuration has token hashes.
- * @param hasSecrets also revokes the access that an operator has granted to others.
- */
-export async function protectParts({ name }: Repository, hasSecrets: boolean): Promise<void> {
+/** Closes a destination on a disk to other users, including its earlier backups. */
+export function protectDestination({ name }: Repository): void {
   if (URL_SCHEME.test(name)) return;
-  const parts = join(name, 'parts');
   try {
-    await mkdir(parts, { recursive: true, mode: 0o700 });
-    if (hasSecrets) await chmod(parts, 0o700);
+    makePrivateFolder(name, ['blocks', 'leases', 'manifests', 'parts']);
   } catch (error) {
     throw new Failure(`cannot back up to ${name}: ${(error as Error).message}`);
   }

@@ -115,7 +115,7 @@ export class ModelCluster implements BackedUpCluster, BlockSource {
     const content = gzipSync(rows.map((row) => `${row}\n`).join(''));
     const sha256 = createHash('sha256').update(content).digest('hex');
     const file = { name: 'samples-00001.ndjson.gz', bytes: content.length, sha256, lines: rows.length };
-    await store.write(file.name, Readable.from([content]), 0o600);
+    await store.write(file.name, Readable.from([content]));
     const parts = { hosts: [], rollups: [], configuration: [], samples: [file] };
     return { version: 3, time: '', hosts: '*', reports: 0, lacks: [], files: [], parts };
   }

@@ -4,7 +4,7 @@ import { VERSIONING_WARNING } from '@ringwatch/history-blocks';
 import { BackupRoutes, type BrokerApi } from '@ringwatch/operator-client';
 import { writeParts, type BackupOptions } from '../backup/take-backup.ts';
 import { locateReplicas } from '../transfer/replica-client.ts';
-import { protectParts } from './destination.ts';
+import { protectDestination } from './destination.ts';
 import type { BackupSummary } from './inspect-backups.ts';
 import type { Repository } from './repository.ts';
 import { writeBackup, type BackedUpCluster } from './write-backup.ts';
@@ -30,7 +30,7 @@ export async function takeIncremental(
     });
   };
   await record(false);
-  await protectParts(repository, options.server !== undefined);
+  protectDestination(repository);
   const summary = await writeBackup(repository, await connectCluster(broker, options), log);
   if (summary.lacks.length === 0) await record(true);
   if (repository.bucket.keepsVersions) log(`warning: ${VERSIONING_WARNING}`);

@@ -85,7 +85,7 @@ export async function exportReports(
     const content = parts();
     if (file === '-')
       await pipeline(dataForOutput(content, process.stdout.isTTY), process.stdout, { end: false });
-    else await pipeline(content, createWriteStream(`${file}.part`, { flush: true }));
+    else await pipeline(content, createWriteStream(`${file}.part`, { flush: true, mode: 0o600 }));
   } finally {
     queries.close();
   }

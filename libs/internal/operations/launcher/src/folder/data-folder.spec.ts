@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -11,6 +11,20 @@ test('the folder is created with its parents, and left empty', () => {
   expect(folderRefusal(folder)).toBeUndefined();
   expect(folderRefusal(folder)).toBeUndefined();
   expect(readdirSync(folder)).toEqual([]);
+});
+
+test.each([
+  ['.ringwatch', 'slack.url', 0o700],
+  ['own', 'broker-2.log', 0o700],
+  ['shared', 'index.html', 0o755],
+])('the existing folder %s with the file %s keeps its data private', (name, file, mode) => {
+  const folder = join(root, name);
+  mkdirSync(join(folder, 'broker'), { recursive: true });
+  writeFileSync(join(folder, file), '');
+  for (const entry of ['.', 'broker', file]) chmodSync(join(folder, entry), 0o755);
+  expect(folderRefusal(folder)).toBeUndefined();
+  expect(statSync(folder).mode & 0o777).toBe(mode);
+  expect(statSync(join(folder, 'broker')).mode & 0o777).toBe(0o700);
 });
 
 test('brokers with data in the folder are counted', () => {

@@ -1,13 +1,30 @@
 /** The folder of all data and logs. It is created and tested before any app starts. */
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
-import { acquireFileLock } from '@ringwatch/kernel/system';
+import { acquireFileLock, makePrivate, makePrivateFolder } from '@ringwatch/kernel/system';
 import { inspectLegacyFolder } from '@ringwatch/migration';
-import { brokerNames } from '../ports.ts';
+import { brokerNames, BROKERS_MAX } from '../ports.ts';
 
-/** The CLI trusts only a folder that nobody else can write, whatever the umask is. */
-const FOLDER_MODE = 0o755;
+const APPS = [...brokerNames(BROKERS_MAX), 'agent', 'config-sync', 'visualization-gateway', 'single'];
+/** The entries that a folder may have with open permissions. The umask makes every new entry private. */
+const ENTRIES = [
+  ...APPS,
+  ...[...APPS, 'consul', 'redis'].flatMap((name) => [`${name}.log`, `${name}.log.1`]),
+  'agent.tgz',
+  'external',
+  'external-servers',
+  'last-start.json',
+  'listen.json',
+  'receivers.yml',
+  'restore-unfinished',
+  'running.json',
+  'secrets',
+  'services',
+  'services.lock',
+  'start.yml',
+  'targets.yml',
+];
 
 const CAUSES: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
@@ -19,10 +36,12 @@ const CAUSES: Readonly<Record<string, string>> = {
   EEXIST: 'it is a file',
 };
 
-/** Creates `folder` and writes a file in it. @returns the cause of a failure, or undefined. */
+/** Makes `folder` private, and writes a file in it. @returns the cause of a failure, or undefined. */
 export function folderRefusal(folder: string): string | undefined {
   try {
-    makeFolder(folder);
+    makePrivateFolder(folder, ENTRIES);
+    // The user's files in the default folder, such as a webhook's URL, are for ringwatch alone.
+    if (basename(folder) === '.ringwatch') makePrivate(folder);
     const probe = join(folder, `.probe-${process.pid}`);
     writeFileSync(probe, '');
     rmSync(probe);
@@ -102,23 +121,4 @@ function readBrokerFile(folder: string, name: string): BrokerFile | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** Node's recursive mkdir loops for ever where the kernel refuses new folders, as in /proc. */
-function makeFolder(folder: string): void {
-  try {
-    mkdirSync(folder, FOLDER_MODE);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'EEXIST') {
-      if (!statSync(folder).isDirectory()) throw error;
-    } else if (code === 'ENOENT' && !isFolder(dirname(folder))) {
-      makeFolder(dirname(folder));
-      mkdirSync(folder, FOLDER_MODE);
-    } else throw error;
-  }
-}
-
-function isFolder(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 }

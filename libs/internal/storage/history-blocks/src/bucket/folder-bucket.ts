@@ -19,8 +19,8 @@ export class FolderBucket implements Bucket {
     const path = join(this.folder, name);
     const partial = path + PARTIAL_SUFFIX;
     try {
-      const created = await mkdir(dirname(path), { recursive: true });
-      await writeFile(partial, content, { flush: true });
+      const created = await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+      await writeFile(partial, content, { flush: true, mode: 0o600 });
       await rename(partial, path);
       await syncFolder(dirname(path));
       if (created !== undefined)
