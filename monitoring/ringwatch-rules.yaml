@@ -1412,4 +1412,4 @@ groups:
           summary: The configuration was in Consul{{ if $labels.address }} at {{ $labels.address }}{{ end }}, but
             config-sync runs without Consul
           description: The embedded store may lack the dashboards and rules of Consul. To return, start with `--consul
-            URL --save`. To stay, run `ringwatch config refill` and `ringwatch config merge --dismiss`.
+            URL`. To stay, run `ringwatch config refill` and `ringwatch config merge --dismiss`.

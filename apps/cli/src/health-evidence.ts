@@ -11,7 +11,6 @@ import {
   type Severity,
 } from '@ringwatch/health';
 import { isLoopback, isWildcard, parseHostPort } from '@ringwatch/kernel';
-import { readLastStart } from '@ringwatch/launcher';
 import { BrokerApi, isThisMachine, type GlobalFlags, type Status } from '@ringwatch/operator-client';
 
 const PROBE_MS = 3_000;
@@ -50,8 +49,7 @@ export async function collectEvidence(
   ]);
   const { problems = [], warnings = [] } = status;
   const alerts = [...parseAlerts(problems, 'problem'), ...parseAlerts(warnings, 'warning')];
-  const forgottenFlags = flags.data === undefined ? undefined : readLastStart(flags.data)?.forgotten;
-  return { ...views, brokers, gateways, configSyncs, alerts, forgottenFlags };
+  return { ...views, brokers, gateways, configSyncs, alerts };
 }
 
 /** The other views matter even if the first shows no fault: a link between two of them may be cut. */

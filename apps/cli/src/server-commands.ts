@@ -33,7 +33,7 @@ export function addServerCommands(program: Command, { print }: CommandContext): 
     .action(({ dryRun = false }: { readonly dryRun?: boolean }) => {
       const data = findFolder();
       if (data === undefined)
-        throw new Failure('cannot find a data folder here; run "ringwatch start --save" first', EXIT.usage);
+        throw new Failure('cannot find a data folder here; run "ringwatch start" first', EXIT.usage);
       const main = realpathSync(process.argv[1] as string);
       const service = planService(data, [process.execPath, main]);
       const unit = formatUnit(service);

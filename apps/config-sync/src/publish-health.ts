@@ -24,7 +24,7 @@ function describeFormerConsul(address: string | undefined): string | undefined {
   if (address === undefined) return undefined;
   return (
     `the configuration was in Consul${address && ` at ${address}`}, and the embedded store may lack its ` +
-    `dashboards and rules; to return, run "ringwatch start --consul ${address || 'URL'} --save", or give ` +
+    `dashboards and rules; to return, run "ringwatch start --consul ${address || 'URL'}", or give ` +
     'config-sync --consul-url (RINGWATCH_CONSUL_URL); to stay, run "ringwatch config refill" and ' +
     '"ringwatch config merge --dismiss"'
   );

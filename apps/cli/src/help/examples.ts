@@ -13,7 +13,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   start: [
     ['Run the system with 50 synthetic hosts', 'ringwatch start --demo 50'],
-    ['Use one process, and accept other machines', 'ringwatch start --single --listen 0.0.0.0 --save'],
+    ['Use one process, and accept other machines', 'ringwatch start --single --listen 0.0.0.0'],
     ['Scrape an exporter', 'ringwatch start --scrape node=http://localhost:9100/metrics'],
   ],
   'service install': [

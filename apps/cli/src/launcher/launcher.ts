@@ -42,7 +42,13 @@ import {
 } from '@ringwatch/launcher';
 import { EXIT } from '@ringwatch/operator-client';
 import { checkReceiversFile } from '@ringwatch/receivers';
-import { describeBuild, readMemoryLimit, releaseMemory, unknownVariableWarnings } from '@ringwatch/service';
+import {
+  APP_VARIABLES,
+  describeBuild,
+  readMemoryLimit,
+  releaseMemory,
+  unknownVariableWarnings,
+} from '@ringwatch/service';
 import { trustMachineCas } from '@ringwatch/tls';
 import { readSkipVariable } from '../skip-variable.ts';
 import { shareProcess } from './single-plan.ts';
@@ -167,8 +173,10 @@ function readOptions({ command, args, bundle }: Invocation): StartOptions {
   const usage = readFileSync(new URL('start-usage.txt', bundle), 'utf8')
     .replace('COMMAND', command)
     .trimEnd();
+  // A start must not save a mistyped variable, or one that the shell has for other commands.
+  const env = Object.fromEntries(APP_VARIABLES.map((name) => [name, process.env[name]]));
   try {
-    const options = parseStartOptions(args, process.env, process.cwd());
+    const options = parseStartOptions(args, env, process.cwd());
     if (typeof options === 'object') return options;
     console.log(options === 'help' ? usage : describeBuild('ringwatch'));
   } catch (error) {

@@ -42,14 +42,13 @@ function ListenSteps(): JSX.Element {
   return (
     <>
       <p>
-        This system accepts no other machines yet. Stop it, and start it again with your usual flags and{' '}
-        <code>--listen</code>:
+        This system accepts no other machines yet. Stop it, and start it again with <code>--listen</code>:
       </p>
-      <Snippet title="A shell on the server" text="npx ringwatch start --listen 0.0.0.0 --save" />
+      <Snippet title="A shell on the server" text="npx ringwatch start --listen 0.0.0.0" />
       <p>
-        <code>--listen</code> keeps your data, and turns on TLS and tokens. <code>--save</code> keeps all
-        flags for later starts. Instead of <code>0.0.0.0</code>, you can give one address of the server. The
-        launcher then prints the page's new URL, how to sign in, and the command that adds a machine.
+        <code>--listen</code> keeps your data, and turns on TLS and tokens. Later starts remember it. Instead
+        of <code>0.0.0.0</code>, you can give one address of the server. The launcher then prints the page's
+        new URL, how to sign in, and the command that adds a machine.
       </p>
     </>
   );

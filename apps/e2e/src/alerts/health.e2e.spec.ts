@@ -116,7 +116,7 @@ test('the remedy ends the problem', async () => {
 });
 
 test('a start without --consul, and health, say where the configuration was', async () => {
-  await start();
+  await start('--unset=consul');
   const warning = new RegExp(`warning: the configuration was in Consul at ${consul.url}, `);
   await expect.poll(system.output, WAIT).toMatch(warning);
   await expect.poll(health, WAIT).toEqual(exits(0, warning));
@@ -134,7 +134,7 @@ test('a start with --consul ends the warning', { tags: ['full'] }, async () => {
   await start(`--consul=${consul.url}`);
   await expect.poll(strictHealth, WAIT).toEqual(WELL);
   expect((await cli('rules', 'list')).output).toContain('Queue');
-  await start();
+  await start('--unset=consul');
 });
 
 test('the commands of the warning make the embedded store the source of truth', async () => {
@@ -150,10 +150,10 @@ test('a start without --listen fails health until the machines are released', PA
   await expect.poll(async () => readFileSync(script, 'utf8'), WAIT).not.toBe('');
   const flags = ['--no-start', '--dir', join(root, 'agent'), '--host-id', 'web-1'];
   await promisify(execFile)('sh', [script, ...flags], { cwd: root, env: { ...process.env, TMPDIR: root } });
-  await start();
+  await start('--unset=listen');
   expect(await cli('health')).toEqual({
     code: 1,
-    output: expect.stringMatching(/1 joined machine.* locked out.* start with --listen 127\.0\.0\.2 --save/),
+    output: expect.stringMatching(/1 joined machine.* locked out.* start with --listen 127\.0\.0\.2, or/),
   });
   const read = await openFindings('Degraded: agents locked out');
   await expect.poll(read, WAIT).toMatch(/cannot connect[^]*Problem: agents locked out/);

@@ -1,6 +1,12 @@
-/** The scenario `forgotten-flags`: a folder starts with random subsets of its flags, during outages. */
+/**
+ * The scenario `forgotten-flags`: a folder starts with random subsets of its flags, during outages.
+ * After each of these starts, a plain restart must be the system of the last start that was saved.
+ */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { freePort, startConsul, startRedis, type Server } from '../../../../tools/services/index.mjs';
 import { OperatorShell, SHORT_LOG } from '../install/operator-shell.ts';
@@ -10,7 +16,7 @@ import type { Trial } from './trial.ts';
 
 const BACK_ENDS = ['redis', 'consul'] as const;
 const REPORTS_PER_START = 10;
-const CHANCES = { flag: 0.6, save: 0.15, unset: 0.15, outage: 0.2 };
+const CHANCES = { flag: 0.4, noSave: 0.25, unset: 0.15, outage: 0.2 };
 const RULE = JSON.stringify({ expression: 'up == 2', forMs: 0, severity: 'warning' });
 
 type BackEnd = (typeof BACK_ENDS)[number];
@@ -21,6 +27,11 @@ class Folder {
   readonly #ports: Readonly<Record<BackEnd, number>>;
   readonly #servers = new Map<BackEnd, Server>();
   readonly #rules: string[] = [];
+  readonly #webhook = createServer((_, response) => {
+    this.#notifications++;
+    response.end();
+  });
+  #notifications = 0;
   #saved: readonly string[] = [];
   /** The settings of the last start that was not refused. */
   #used: readonly string[] = [];
@@ -36,8 +47,14 @@ class Folder {
       redis: `redis://127.0.0.1:${this.#ports.redis}`,
       consul: `http://127.0.0.1:${this.#ports.consul}`,
       listen: '127.0.0.1',
+      'webhook-url': `http://127.0.0.1:${(this.#webhook.address() as AddressInfo).port}/`,
       demo: '1',
     };
+  }
+
+  async openWebhook(): Promise<void> {
+    this.#trial.onEnd(() => void this.#webhook.close());
+    await once(this.#webhook.listen(0, '127.0.0.1'), 'listening');
   }
 
   async setDown(down: readonly BackEnd[]): Promise<void> {
@@ -62,20 +79,24 @@ class Folder {
     const flags = [
       ...given.map((name) => `--${name}=${this.values[name]}`),
       ...unset.map((name) => `--unset=${name}`),
-      ...(saves ? ['--save'] : []),
+      ...(saves ? [] : ['--no-save']),
     ];
-    const settings = [...given, ...this.#saved.filter((name) => !unset.includes(name))];
+    const isFirst = this.#used.length === 0;
+    const taken = this.#saved.filter((name) => !unset.includes(name) && !given.includes(name));
+    const settings = [...given, ...taken];
     const down = BACK_ENDS.filter((name) => settings.includes(name) && !this.#servers.has(name));
-    const { code, output } = await this.#shell.start('--single', ...flags);
+    const { code, output } = await this.#shell.start(...(isFirst ? ['--single'] : []), ...flags);
+    this.#shell.variables = {};
     const isNewOutage = down.some((name) => !this.#used.includes(name));
     if (isNewOutage || !settings.includes('redis')) {
       assert.equal(code, 69, output);
-      assert.match(output, isNewOutage ? /does not respond.*Fix that/ : /--redis URL --save/);
+      assert.match(output, isNewOutage ? /does not respond.*Fix that/ : /pass --redis URL/);
       return 'refused with the remedy';
     }
     assert.equal(code, undefined, output);
-    if (saves) this.#saved = settings;
+    if (saves) this.#saved = settings.filter((name) => name !== 'demo');
     this.#used = settings;
+    await this.#checkSettings(settings, isFirst ? [] : [...taken, ...Object.keys(SHORT_LOG)]);
     await this.#checkReports(down.includes('redis'));
     await this.#checkRules(settings.includes('consul'), down.includes('consul'));
     for (const name of down) {
@@ -85,6 +106,20 @@ class Folder {
     }
     await this.#shell.stop();
     return down.length === 0 ? 'served all data' : 'ran and named its outage';
+  }
+
+  async #checkSettings(settings: readonly string[], taken: readonly string[]): Promise<void> {
+    const { output } = this.#shell;
+    const printed = /settings from .*: (.*);/.exec(output)?.[1]?.split(', ') ?? [];
+    for (const name of [...Object.keys(this.values), ...Object.keys(SHORT_LOG)]) {
+      assert.equal(printed.includes(name), taken.includes(name), `${name}: ${output}`);
+    }
+    assert.match(output, /running in one process/);
+    assert.equal(output.includes('Open https://'), settings.includes('listen'), output);
+    assert.equal(output.includes('synthetic hosts'), settings.includes('demo'), output);
+    const before = this.#notifications;
+    const test = await this.#shell.run('alerts', 'test');
+    assert.equal(this.#notifications > before, settings.includes('webhook-url'), test.output);
   }
 
   async #checkReports(isRedisDown: boolean): Promise<void> {
@@ -127,21 +162,26 @@ export const forgottenFlags: Scenario = {
     trial.onEnd(() => void shell.stop());
     shell.variables = SHORT_LOG;
     const folder = new Folder(trial, shell, { redis: await freePort(), consul: await freePort() });
+    await folder.openWebhook();
     const names = Object.keys(folder.values);
     const pick = <T>(items: readonly T[], chance: number): T[] =>
       items.filter(() => trial.random.next() < chance);
     await folder.setDown([]);
-    await folder.start(names, [], false);
+    await folder.start(names, [], true);
+    await folder.start([], [], true);
     const counts = new Map<string, number>();
     for (let round = 0; round < rounds; round++) {
       await folder.setDown(pick(BACK_ENDS, CHANCES.outage));
-      const saves = trial.random.next() < CHANCES.save;
+      const saves = trial.random.next() >= CHANCES.noSave;
       const outcome = await folder.start(pick(names, CHANCES.flag), pick(names, CHANCES.unset), saves);
       counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
+      await folder.start([], [], true);
     }
     await folder.setDown([]);
-    await folder.start(names, [], false);
+    await folder.start(names, [], true);
     const outcomes = Array.from(counts, ([outcome, count]) => `${count} ${outcome}`).join(', ');
-    trial.say(`${rounds} starts: ${outcomes}; at the end, no report and no rule is missing`);
+    trial.say(
+      `${rounds} starts and plain restarts: ${outcomes}; at the end, no report and no rule is missing`,
+    );
   },
 };

@@ -86,7 +86,7 @@ export class LaunchedSystem {
     this.#portBase = await freePortBase();
   }
 
-  /** Stops the system if it runs, and starts it. @param layout `--single` or `--brokers`. */
+  /** Stops the system if it runs, and starts it. @param layout `--single`, `--brokers` or `--no-save`. */
   async start(...layout: readonly string[]): Promise<void> {
     await this.stop();
     const { child, exitCode } = this.#spawn(layout);

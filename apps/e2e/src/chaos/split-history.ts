@@ -42,7 +42,7 @@ async function recover(
     if (store === 'redis') await awaitTrim(broker);
     if (i > 0) continue;
     assert.equal(await startAs(appMain('cli'), 'embedded'), 69, shell.output);
-    assert.match(shell.output, /--redis URL --save/);
+    assert.match(shell.output, /pass --redis URL/);
   }
   assert.equal(await startAs(appMain('cli'), 'redis'), undefined, shell.output);
   await until('the recovery', () => shell.output.includes('the history is complete again'));

@@ -32,7 +32,7 @@ export async function checkNoLoss(system: LaunchedSystem): Promise<void> {
 export async function emptyLog(system: LaunchedSystem): Promise<void> {
   const { variables } = system;
   system.variables = { ...variables, ...SHORT_LOG };
-  await system.start();
+  await system.start('--no-save');
   for (const url of system.brokerUrls) {
     const isTrimmed = async (): Promise<boolean> => {
       const [bytes = Infinity] = await scrape(url, 'ringwatch_log_retained_bytes');

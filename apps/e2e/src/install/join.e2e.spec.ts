@@ -259,11 +259,11 @@ test('the join and the agent use the proxy of the join, and errors name it', asy
 });
 
 test(
-  'a start without the flag warns, and the agent returns with the flag and new certificates',
+  'a start with --unset listen warns, and the agent returns with the flag and new certificates',
   { tags: ['full'] },
   async () => {
     const command = savedCommand();
-    await start();
+    await start('--unset', 'listen');
     await expect.poll(system.output, SOON).toContain('enrolled agents cannot connect');
     expect((await fetch(`${system.url}api/v1/hosts`)).status).toBe(200);
     rmSync(join(data, 'secrets', 'certificates'), { recursive: true });
@@ -291,10 +291,10 @@ describe('the Add page', { tags: ['chromium'] }, () => {
   testAddPage({ pageUrl: () => system.url, folder: root, data, shell });
 });
 
-test('after --save, a start without the flags stays secured, and names its settings', async () => {
+test('a start without the flags stays secured, and names its settings', async () => {
   // The Add page's test leaves an invalid file.
   rmSync(join(data, 'receivers.yml'));
-  await start('--listen', ADDRESS, '--webhook-url', 'http://127.0.0.1:9/hush', '--save');
+  await start('--webhook-url', 'http://127.0.0.1:9/hush');
   const { url } = system;
   await start();
   expect(system.url).toBe(url);

@@ -15,6 +15,7 @@ const FULL = { tags: ['full'], timeout: 180_000 };
 const root = mkdtempSync(join(tmpdir(), 'ringwatch-second-day-'));
 const data = join(root, 'first', '.ringwatch');
 const outcome = (code: number | undefined, text: string) => ({ code, output: expect.stringContaining(text) });
+const readSettingsFile = (): string => readFileSync(join(data, 'start.yml'), 'utf8');
 let redis: Server;
 let consul: Server;
 let shell: OperatorShell;
@@ -42,8 +43,12 @@ afterAll(async () => {
 
 test('the CLI finds a secured system from its folder, unless others can write that', async () => {
   const flags = ['--listen=127.0.0.1', `--redis=${redis.url}`, `--consul=${consul.url}`];
-  const started = await shell.start('--single', '--prometheus-config=prometheus.yml', '--save', ...flags);
+  shell.variables = { RINGWATCH_RETAINED_MS: '1200000', RINGWATCH_S3_REGION: 'of-a-backup' };
+  const started = await shell.start('--single', '--prometheus-config=prometheus.yml', ...flags);
   expect(started).toMatchObject(outcome(undefined, 'saved in'));
+  shell.variables = {};
+  expect(readSettingsFile()).toContain('RINGWATCH_RETAINED_MS: "1200000"');
+  expect(readSettingsFile()).not.toContain('RINGWATCH_S3_REGION');
   await shell.addReports(3);
   expect(await shell.countReports()).toMatchObject({ count: 3 });
   expect(await other.run('access', 'list', '--data', data)).toMatchObject(outcome(0, 'operator'));
@@ -70,17 +75,18 @@ test('a new folder refuses the Redis database of a running system', async () => 
   expect(refused).toMatchObject(outcome(69, 'another ringwatch system is writing that database'));
 });
 
-test('a start that would hide the history is refused', async () => {
-  const forgotten = await shell.start('--unset=redis', '--save');
-  expect(forgotten).toMatchObject(outcome(69, '--redis URL --save'));
+test('a start that would hide the history is refused, and saves nothing', async () => {
+  const saved = readSettingsFile();
+  const forgotten = await shell.start('--unset=redis');
+  expect(forgotten).toMatchObject(outcome(69, 'pass --redis URL'));
   expect(forgotten.output).toContain(`had --redis ${redis.url}`);
   expect(await shell.start('--redis', `${redis.url}/1`)).toMatchObject(outcome(69, '--replace-redis'));
-  expect(readFileSync(join(data, 'start.yml'), 'utf8')).toContain(redis.url);
+  expect(readSettingsFile()).toBe(saved);
 });
 
 test('without Consul, the system starts on another address of its Redis, and needs its tokens', async () => {
   await consul.stop();
-  const started = await shell.start('--redis', redis.url.replace('127.0.0.1', 'localhost'));
+  const started = await shell.start('--redis', redis.url.replace('127.0.0.1', 'localhost'), '--no-save');
   expect(started.code).toBeUndefined();
   await expect.poll(() => shell.output, SOON).toMatch(/Consul at .* does not respond.*Until it returns/);
   await expect.poll(() => shell.countReports(), SOON).toMatchObject({ count: 3, isMarked: false });
@@ -93,8 +99,9 @@ test('without Consul, the system starts on another address of its Redis, and nee
   expect(anonymous.code).not.toBe(0);
 });
 
-test('a service needs saved settings', async () => {
-  expect(await shell.run('service', 'install', '--dry-run')).toMatchObject(outcome(1, 'not saved (redis)'));
+test('a service runs the saved settings, without the changes of a start with --no-save', async () => {
+  expect(await shell.run('service', 'install', '--dry-run')).toMatchObject(outcome(0, 'ExecStart='));
+  expect(readSettingsFile()).toContain(redis.url);
 });
 
 test('a new folder starts on the Redis of a stopped system, and health names its hosts', async () => {
@@ -124,11 +131,7 @@ test('a restore that has failed must be repeated, and replaces the server in Con
   const ownConsul = (await startConsul()) as Server;
   onTestFinished(() => own.stop().then(() => ownConsul.stop()));
   const readCluster = async () => (await fetch(`${ownConsul.url}/v1/kv/ringwatch/founding?raw`)).text();
-  const ports = `--port-base=${own.portBase}`;
-  await own.start('--single', `--consul=${ownConsul.url}`, '--webhook-url=http://127.0.0.1:9/', ports);
-  await own.stop();
-  await own.start(`--consul=${ownConsul.url}`, ports, '--save');
-  expect(await own.run('status')).toMatchObject(outcome(0, 'an earlier start had --webhook-url'));
+  await own.start('--single', `--consul=${ownConsul.url}`);
   await own.addReports(3);
   expect(await own.run('store', 'backup', 'whole', '--server-files')).toMatchObject({ code: 0 });
   await expect.poll(readCluster, SOON).toContain('clusterId');

@@ -35,9 +35,7 @@ test.runIf(CAN_BUILD_MACHINES)(
     const ringwatch = (words: string): Promise<string> =>
       server.asUser(`npx ringwatch --data ${FOLDER} ${words}`).catch((error: Error) => error.message);
 
-    const terminal = server.openTerminal(
-      `npx ringwatch start --single --listen 0.0.0.0 --save --data ${FOLDER}`,
-    );
+    const terminal = server.openTerminal(`npx ringwatch start --single --listen 0.0.0.0 --data ${FOLDER}`);
     await until('the launcher', () => terminal.output().includes('Open http'));
     const install = /(?<=sudo ).*/.exec(await ringwatch('service install'))?.[0] ?? '';
     expect(await server.asRoot(install)).toContain('stop the running "ringwatch start"');

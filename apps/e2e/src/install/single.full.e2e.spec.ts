@@ -65,7 +65,7 @@ test('one process serves all apps, starts QUIC on demand, stops in order, and is
   expect(descendantsOf(system.child.pid as number)).toHaveLength(2);
 
   // A start that takes two seconds reports its progress.
-  const progress = /^(ringwatch: the brokers are still starting …\n)?$/;
+  const progress = /^(ringwatch: the brokers are still starting …\n)?ringwatch: saved in .*: port-base\n$/;
   expect(await system.stop()).toEqual({ code: 0, stderr: expect.stringMatching(progress) });
   const logs = STOP_ORDER.map((app) => readLog(data, app));
   expect(logs.map((log) => [...new Set(log.map(({ app }) => app))].join())).toEqual(STOP_ORDER);

@@ -61,7 +61,7 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces, which need root
     proxy = spawn(machines.onWorkstation(process.execPath), args, { stdio: ['ignore', 'pipe', 'inherit'] });
     proxy.stdout?.on('data', (chunk) => (proxyOutput += chunk));
     await until('the proxy', () => proxyOutput.includes('\n'));
-    await startServer(`--listen ${server.address} --save`);
+    await startServer(`--listen ${server.address}`);
     joinCommand = /^d=\$\(mktemp.*?ca\.crt"$/ms.exec(launcher.output())?.[0] ?? '';
   });
 

@@ -142,7 +142,7 @@ test(
 );
 
 test('the way back keeps the changes that were made in Consul', { tags: ['full'] }, async () => {
-  await start();
+  await start('--unset', 'consul');
   expect(await read('access/rules')).toEqual(accessOf('current'));
   expect(await read('brokers/settings')).toEqual({ intervalMs: 4_000 });
   await config('put', 'brokers/settings', '--value', 'intervalMs: 5000', '--wait');

@@ -146,8 +146,8 @@ export const CHECKS: readonly Check[] = [
     severity: 'warning',
     title: 'Consul omitted',
     advice:
-      'The embedded store may lack the dashboards and rules of Consul. To return, start with `--consul URL ' +
-      '--save`. To stay, run `ringwatch config refill` and `ringwatch config merge --dismiss`.',
+      'The embedded store may lack the dashboards and rules of Consul. To return, start with ' +
+      '`--consul URL`. To stay, run `ringwatch config refill` and `ringwatch config merge --dismiss`.',
     find: (evidence) => findInConfigSync(evidence, READINESS.former),
     alert: {
       name: 'RingwatchConsulOmitted',
@@ -156,19 +156,6 @@ export const CHECKS: readonly Check[] = [
         'config-sync runs without Consul',
       labelsFrom: 'ringwatch_config_former_consul',
     },
-  },
-  {
-    // Omitting the flag also removes a receiver on purpose, which must not fail `health --strict`.
-    id: 'receivers-omitted',
-    severity: 'notice',
-    title: 'receivers omitted',
-    advice: 'Start with the flag and --save, or with --unset and its name.',
-    find: ({ forgottenFlags }) =>
-      forgottenFlags?.map(
-        (name) =>
-          `an earlier start had --${name}, whose receivers get no alerts now; start with that flag and ` +
-          `--save, or with --unset ${name}`,
-      ),
   },
   {
     id: 'embedded-lost',
@@ -238,7 +225,7 @@ function findLockedOut({ brokers }: Evidence): string[] | undefined {
   const cause = isMoved ? 'has another address; join them again, or' : 'runs without --listen;';
   return [
     `the agents of ${hosts} joined machine(s) are locked out, because the system ${cause} start with ` +
-      `${flags} --save, or run "ringwatch join release HOST" for each machine that is gone`,
+      `${flags}, or run "ringwatch join release HOST" for each machine that is gone`,
   ];
 }
 

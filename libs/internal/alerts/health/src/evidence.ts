@@ -69,8 +69,6 @@ export interface Evidence {
   readonly brokers?: readonly BrokerEvidence[];
   readonly gateways?: readonly ProcessEvidence[];
   readonly configSyncs?: readonly ProcessEvidence[];
-  /** The flags of notifications that an earlier start had. Only the data folder knows them. */
-  readonly forgottenFlags?: readonly string[] | undefined;
   /** The built-in alerts about ringwatch. */
   readonly alerts?: readonly FiringAlert[];
   /** The checks that fail according to the latest self-reports. */

@@ -28,7 +28,6 @@ const FAULTS: readonly (readonly [check: string, severity: string, Evidence])[] 
   ['shared-redis', 'warning', broker({ status: { keySpaceWarning: 'shared' } })],
   ['former-hosts', 'warning', broker({ status: { formerHosts: { hosts: 1, example: 'web-1' } } })],
   ['consul-omitted', 'warning', sync({ 'former-consul': DEGRADED })],
-  ['receivers-omitted', 'notice', { forgottenFlags: ['webhook-url'] }],
   ['embedded-lost', 'warning', sync({ embedded: OK, 'lost-documents': DEGRADED })],
   ['unmerged', 'warning', sync({ 'carry-over': DEGRADED })],
   ['redis-copy', 'warning', down({ use: 'copy', kind: 'redis' })],

@@ -4,7 +4,7 @@ import type { LabelFilter } from '@ringwatch/alerting';
 import { toFault } from '@ringwatch/kernel';
 import { parseDuration } from '@ringwatch/promql';
 import { Section, type ConfigSource } from '@ringwatch/scrape/prometheus';
-import type { Entry, Fields, YamlTree } from '@ringwatch/yaml-tree';
+import { parseBoolean, type Entry, type Fields, type YamlTree } from '@ringwatch/yaml-tree';
 import type { NamedTemplate } from './message-templates.ts';
 import { hasMatchers, readMatchers } from './read-matchers.ts';
 import type { TemplateReader } from './template-reader.ts';
@@ -86,7 +86,9 @@ export class ReceiverFields {
   }
 
   flag(name: string, fallback: boolean): boolean {
-    return this.has(name) ? this.choice(name, ['true', 'false']) === 'true' : fallback;
+    const isOn = this.has(name) ? parseBoolean(this.text(name)) : fallback;
+    if (isOn === undefined) this.fail(name, `${name} must be one of true, false`);
+    return isOn ?? false;
   }
 
   count(

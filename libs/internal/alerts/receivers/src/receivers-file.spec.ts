@@ -190,3 +190,11 @@ test('the signal ends a request to a silent server', async () => {
   const send = await mailTo({ onMailFrom: () => end.abort() }, { tls: 'none' });
   await expect(send(end.signal)).rejects.toThrow(/abort/i);
 });
+
+test("a switch takes the words of YAML 1.1, as Alertmanager's do", async () => {
+  const readSwitch = async (word: string) =>
+    (await read({ ...SLACK, send_resolved: word }))[0]?.sendsResolved;
+  expect(await readSwitch('Yes')).toBe(true);
+  expect(await readSwitch('off')).toBe(false);
+  await expect(readSwitch('maybe')).rejects.toThrow('send_resolved must be one of true, false');
+});

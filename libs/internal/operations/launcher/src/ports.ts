@@ -10,7 +10,7 @@ const PORT_MAX = 65_535;
 const PORT_STEP = 10;
 const TAKEN_REMEDY =
   'If ringwatch is already running, stop it. ' +
-  'Otherwise choose another --port-base, or omit it to use free ports.';
+  'Otherwise choose another --port-base, or replace it with --unset port-base to use free ports.';
 const KNOWN_REMEDY =
   'Enrolled agents and senders use that port, so free it, or choose new ports with --port-base.';
 

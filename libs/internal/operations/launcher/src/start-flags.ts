@@ -25,6 +25,7 @@ export const START_OPTIONS = {
   ...SETTING_FLAGS,
   data: { type: 'string' },
   save: { type: 'boolean' },
+  'no-save': { type: 'boolean' },
   unset: { type: 'string', multiple: true },
   'replace-redis': { type: 'boolean' },
   'hold-version': { type: 'boolean' },

@@ -66,3 +66,33 @@ test('receivers must be HTTP URLs, and the error does not repeat them', () => {
     /^--alertmanager-url takes an http:\/\/ or https:\/\/ URL$/,
   );
 });
+
+test.each([
+  '--redis=redis://:hu#sh@r:6379',
+  '--redis=redis://:hu/sh@r:6379',
+  '--redis=redis://:hu?sh@r:6379',
+  '--redis=redis://:hu%sh@r:6379',
+  '--redis=redis://:hu%ffsh@r:6379',
+  '--redis=redis://user:12/sh@r:6379',
+  '--redis=redis://:h@u#sh@r:6379',
+  '--redis=redis-sentinel://user:12#sh@a,b#main',
+  '--redis=redis-cluster://:hu%sh@a,b',
+  '--config-redis-url=redis://:hu#sh@r',
+  '--consul=http://user:hu%sh@c:8500',
+  '--consul=http://user:12#sh@c:8500',
+  '--webhook-url=https://user:hu#sh@w',
+  '--scrape=node=http://user:hu/sh@n:9100',
+])('the error of %s names percent-encoding, and omits the password', (flag) => {
+  const parse = (): unknown => parseStartOptions([flag], {}, cwd);
+  expect(parse).toThrow('percent-encoding: write # as %23');
+  expect(parse).not.toThrow('sh@');
+});
+
+test.each([
+  'redis://:hu%23%2F%25sh@r:6379/1',
+  'redis://:hu@sh@r',
+  'redis://r?password-file=/run/credentials/redis@main/password',
+  'redis-sentinel://:p@a,b?sentinel-password=hu@sh#main@site',
+])('%s is accepted', (redis) => {
+  expect(parseStartOptions(['--redis', redis], {}, cwd)).toMatchObject({ redis });
+});

@@ -3,18 +3,25 @@ import { join, resolve, sep } from 'node:path';
 import { brokersIn, hasCluster } from './folder/data-folder.ts';
 import { parseListenOption, type ListenOption } from './listen/listen-option.ts';
 import { BROKERS_MAX } from './ports.ts';
-import { urlRefusal, type ServerKind } from './servers/server-urls.ts';
+import { ENCODE_LOGIN, urlRefusal, type ServerKind } from './servers/server-urls.ts';
 import { chooseServicesMode } from './services/services-option.ts';
 import type { ServicesMode } from './services/services-state.ts';
 import {
+  hasSavedSettings,
   listSettingsToSave,
-  listUnsavedSettings,
   readVariables,
+  SETTING_VARIABLES,
   takeSavedSettings,
 } from './settings/choose-settings.ts';
 import { describeTakenSettings } from './settings/save-settings.ts';
 import { isSingleFolder } from './folder/single-marker.ts';
-import { isVariableName, parseStartFlags, type Settings, type StartFlags } from './start-flags.ts';
+import {
+  isVariableName,
+  parseStartFlags,
+  type SettingName,
+  type Settings,
+  type StartFlags,
+} from './start-flags.ts';
 
 export interface StartOptions {
   readonly brokers: number;
@@ -32,7 +39,6 @@ export interface StartOptions {
   readonly consul: string | undefined;
   /** An absolute path. */
   readonly data: string;
-  /** The receivers of alerts that flags name. The processes inherit receivers from variables. */
   readonly alertmanagers: readonly string[];
   readonly webhooks: readonly string[];
   /** The absolute path of the receivers file. */
@@ -48,23 +54,21 @@ export interface StartOptions {
   readonly taken?: readonly string[];
   /** The saved variables that the environment lacks. */
   readonly variables?: NodeJS.ProcessEnv;
-  /** The names of the settings that a plain start would not repeat. */
-  readonly unsaved?: readonly string[];
-  /** The names of all settings of this start, if there are any. */
-  readonly used?: readonly string[];
-  /** The settings that `--unset` names. */
-  readonly unset?: readonly string[];
+  /** The names of the settings that this start has or unsets, if there are any. */
+  readonly named?: readonly string[];
   readonly replacesRedis?: boolean;
   readonly holdsVersion?: boolean;
-  /** Set by `--save`. */
+  /** True with `--save`, and false with `--no-save`. */
+  readonly saves?: boolean;
+  /** The new content of the settings file, if this start changes it. */
   readonly toSave?: Settings;
 }
 
 const BROKER_COUNTS = [1, 3, 5];
 const BROKERS_DEFAULT = 3;
-const CONFIG_REDIS_NAMES = { flag: '--config-redis-url', variable: 'RINGWATCH_CONFIG_REDIS_URL' };
 
 /**
+ * @param env the variables of the apps. A start would save any other `RINGWATCH_` variable too.
  * @param cwd the folder that holds the default data folder, and against which `--data` is resolved.
  * @throws an error that names the invalid flag or variable.
  */
@@ -76,42 +80,48 @@ export function parseStartOptions(
   const flags = parseStartFlags(args);
   if (flags.help) return 'help';
   if (flags.version) return 'version';
+  if (flags.save && flags['no-save']) throw new Error('--save contradicts --no-save. Omit one flag.');
+  const saves = flags['no-save'] ? false : flags.save;
   const data = dataFolder(flags.data, cwd);
   const saved = takeSavedSettings(flags, env, data);
   const taken = Object.keys(saved);
-  // A variable is saved as its flag, so it must be valid as one.
-  const values = { ...saved, ...(flags.save === true && readVariables(env)), ...flags };
   const variables = Object.fromEntries(taken.filter(isVariableName).map((name) => [name, saved[name]]));
-  const unsaved =
-    flags.save === true ? [] : listUnsavedSettings({ ...readVariables(env), ...flags }, data, cwd);
-  const used = Object.keys(listSettingsToSave({ ...readVariables(env), ...values }, cwd));
+  // A variable is saved as its flag, so it must be valid as one.
+  const given = { ...readVariables(env), ...flags };
+  const settings = { ...saved, ...listSettingsToSave(given, cwd) };
+  const named = [...Object.keys(settings), ...(flags.unset ?? [])];
+  const nameSource = (name: SettingName): string => {
+    const variable = name in given && !(name in flags) ? SETTING_VARIABLES[name] : undefined;
+    return variable ?? `--${name}`;
+  };
   try {
     return {
-      ...toOptions(values, { ...env, ...variables }, { cwd, data }),
+      ...toOptions({ ...saved, ...given }, { ...env, ...variables }, { cwd, data, nameSource }),
       ...(taken.length > 0 && { taken, variables }),
-      ...(used.length > 0 && { used }),
-      ...(unsaved.length > 0 && { unsaved }),
-      ...(flags.unset !== undefined && { unset: flags.unset }),
-      ...(flags.save === true && { toSave: listSettingsToSave(values, cwd) }),
+      ...(named.length > 0 && { named }),
+      ...(saves !== undefined && { saves }),
+      ...(saves !== false && !hasSavedSettings(data, settings) && { toSave: settings }),
     };
   } catch (error) {
     if (taken.length === 0) throw error;
-    const source = `${describeTakenSettings(data, taken)}; --unset NAME omits one`;
-    throw new Error(`${(error as Error).message}\n${source}`, { cause: error });
+    throw new Error(`${(error as Error).message}\n${describeTakenSettings(data, taken)}`, { cause: error });
   }
 }
 
-function toOptions(
-  values: StartFlags,
-  env: NodeJS.ProcessEnv,
-  { cwd, data }: { readonly cwd: string; readonly data: string },
-): StartOptions {
-  const receivers = values.receivers ?? (env['RINGWATCH_RECEIVERS'] || undefined);
-  const prometheusConfig = values['prometheus-config'] ?? (env['RINGWATCH_PROMETHEUS_CONFIG'] || undefined);
+interface Context {
+  readonly cwd: string;
+  readonly data: string;
+  /** Returns the flag or the variable that has given a setting. */
+  readonly nameSource: (name: SettingName) => string;
+}
+
+function toOptions(values: StartFlags, env: NodeJS.ProcessEnv, context: Context): StartOptions {
+  const { cwd, data, nameSource } = context;
+  const { receivers, scrape, 'prometheus-config': prometheusConfig } = values;
   const urls = {
-    redis: serverUrl('Redis', values.redis, env),
-    configRedis: serverUrl('Redis', values['config-redis-url'], env, CONFIG_REDIS_NAMES),
-    consul: serverUrl('Consul', values.consul, env),
+    redis: serverUrl('Redis', nameSource('redis'), values.redis),
+    configRedis: serverUrl('Redis', nameSource('config-redis-url'), values['config-redis-url']),
+    consul: serverUrl('Consul', nameSource('consul'), values.consul),
   };
   return {
     ...chooseLayout(values, data),
@@ -126,17 +136,20 @@ function toOptions(
     ...(values.json === true && { json: true }),
     ...(receivers !== undefined && { receivers: resolve(cwd, receivers) }),
     ...(prometheusConfig !== undefined && { prometheusConfig: resolve(cwd, prometheusConfig) }),
-    ...(values.scrape !== undefined && { scrape: httpUrls('--scrape', values.scrape, /^[^=/]+=/) }),
-    alertmanagers: httpUrls('--alertmanager-url', values['alertmanager-url']),
-    webhooks: httpUrls('--webhook-url', values['webhook-url']),
+    ...(scrape !== undefined && { scrape: httpUrls(nameSource('scrape'), scrape, /^[^=/]+=/) }),
+    alertmanagers: httpUrls(nameSource('alertmanager-url'), values['alertmanager-url']),
+    webhooks: httpUrls(nameSource('webhook-url'), values['webhook-url']),
   };
 }
 
 /** The message omits the URL, which may be secret. Commas are escaped, because they separate a variable. */
-function httpUrls(flag: string, given: readonly string[] = [], prefix = /^/): string[] {
-  const urls = given.map((text) => text.replace(prefix, ''));
-  if (urls.some((url) => !/^https?:\/\//i.test(url) || !URL.canParse(url)))
-    throw new Error(`${flag} takes an http:// or https:// URL`);
+function httpUrls(source: string, given: readonly string[] = [], prefix = /^/): string[] {
+  for (const url of given.map((text) => text.replace(prefix, ''))) {
+    const hasScheme = /^https?:\/\//i.test(url);
+    if (hasScheme && URL.canParse(url)) continue;
+    const remedy = hasScheme && url.includes('@') ? `; ${ENCODE_LOGIN}` : '';
+    throw new Error(`${source} takes an http:// or https:// URL${remedy}`);
+  }
   return given.map((url) => url.replaceAll(',', '%2C'));
 }
 
@@ -183,15 +196,8 @@ function brokerCount(given: string | undefined, data: string): number {
   throw new Error(`${data} has the data of ${withData} brokers. ${remedy}`);
 }
 
-/** The flag wins over the variable. An empty variable counts as unset. */
-function serverUrl(
-  kind: ServerKind,
-  given: string | undefined,
-  env: NodeJS.ProcessEnv,
-  { flag, variable } = { flag: `--${kind.toLowerCase()}`, variable: `RINGWATCH_${kind.toUpperCase()}_URL` },
-): string | undefined {
-  const url = given ?? (env[variable] || undefined);
+function serverUrl(kind: ServerKind, source: string, url: string | undefined): string | undefined {
   const refusal = url === undefined ? undefined : urlRefusal(kind, url);
-  if (refusal !== undefined) throw new Error(`${given === undefined ? variable : flag}: ${refusal}`);
+  if (refusal !== undefined) throw new Error(`${source}: ${refusal}`);
   return url;
 }

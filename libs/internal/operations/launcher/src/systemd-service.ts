@@ -20,15 +20,15 @@ export interface Service {
   readonly uid: number;
 }
 
-/** @throws {Failure} if a plain start of the folder would differ from its last start. */
+/** @throws {Failure} unless a start has saved the folder's settings. */
 export function planService(data: string, program: Service['program']): Service {
   const last = readLastStart(data);
   if (last === undefined)
-    throw refusal(`${data} has no successful start of this release; run "ringwatch start --save" first`);
+    throw refusal(`${data} has no successful start of this release; run "ringwatch start" first`);
   if (last.unsaved.length > 0)
     throw refusal(
       `the last start of ${data} had settings that are not saved (${last.unsaved.join(', ')}); ` +
-        'repeat it with --save',
+        'repeat that start, which saves them',
     );
   return { data, program, uid: statSync(data).uid };
 }

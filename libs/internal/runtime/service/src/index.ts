@@ -39,6 +39,7 @@ export { HealthServer } from './health-server.ts';
 export { faultToGrpc, faultToProblem, httpStatusOf, isInternal, type Problem } from './fault-mapping.ts';
 export { BUILD, describeBuild, type Build } from './build.ts';
 export { configFileFields, readConfigFile } from './config/config-file.ts';
+export { APP_VARIABLES } from './config/app-variables.ts';
 export { unknownVariableWarnings } from './config/unknown-variables.ts';
 export { publishCacheUsage } from './cache-metrics.ts';
 export { externalOf, notificationConfig, publishNotifier } from './notifications.ts';

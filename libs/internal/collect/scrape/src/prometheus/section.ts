@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { findPasteError } from '@ringwatch/kernel/text';
 import type { Labels } from '@ringwatch/metrics';
 import { parseDuration } from '@ringwatch/promql';
-import { parseCount, YamlTree, type Entry, type Fields } from '@ringwatch/yaml-tree';
+import { parseBoolean, parseCount, YamlTree, type Entry, type Fields } from '@ringwatch/yaml-tree';
 import type { Secret } from '../http-client.ts';
 import { DURATION_MS } from '../target.ts';
 
@@ -18,8 +18,6 @@ export interface Finding {
   readonly message: string;
 }
 
-const TRUE = /^(?:true|yes|on|y)$/i;
-const FALSE = /^(?:false|no|off|n|)$/i;
 /** The `setting` of the finding about a second YAML document. */
 export const SECOND_DOCUMENT = '---';
 const LIST_REMEDY =
@@ -154,8 +152,9 @@ export class Section {
 
   flag(key: string, fallback = false): boolean {
     const text = this.text(key, String(fallback));
-    if (!TRUE.test(text) && !FALSE.test(text)) this.#expect(key, 'true or false');
-    return TRUE.test(text);
+    const isOn = text === '' ? false : parseBoolean(text);
+    if (isOn === undefined) this.#expect(key, 'true or false');
+    return isOn ?? false;
   }
 
   /** 0 if the key is absent. */

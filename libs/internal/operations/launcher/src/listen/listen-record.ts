@@ -58,6 +58,6 @@ export function describeClosedListeners({ address, publicHost }: ListenRecord): 
   return (
     'enrolled agents cannot connect: without --listen, the system binds to loopback, ' +
     'without TLS and tokens. The agents buffer their reports; ' +
-    `to admit them again, start with --listen ${quoteShell(address)}${advertise} --save`
+    `to admit them again, start with --listen ${quoteShell(address)}${advertise}`
   );
 }

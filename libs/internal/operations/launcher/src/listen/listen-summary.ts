@@ -51,6 +51,6 @@ export function describeLocalClients({ secrets }: SecuredSystem, endpoints: Endp
 /** The warning of a start at which the agents that joined earlier know none of the current addresses. */
 export function describeMovedAddress(before: ListenRecord, { flags }: AddressMove): string {
   const former = `port ${before.ports['brokerGrpc']} of ${before.publicHost}`;
-  const remedy = `run the join command on them again, or start with ${flags} --save`;
+  const remedy = `run the join command on them again, or start with ${flags}`;
   return `enrolled agents connect to ${former}; if that no longer works, ${remedy}`;
 }

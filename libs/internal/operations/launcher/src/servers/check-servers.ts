@@ -120,7 +120,7 @@ async function checkAddress(options: StartOptions, last: LastStart | undefined):
   if (await hasWritten(redis, readClusterId(data))) return;
   throw new Error(
     `cannot start on ${address}: it lacks the history of ${data}, which last used ${last?.redis}. ` +
-      'Give that Redis with --redis URL --save. If it is lost, add --replace-redis to continue without ' +
+      'Give that Redis with --redis URL. If it is lost, add --replace-redis to continue without ' +
       'its history.',
   );
 }

@@ -16,6 +16,12 @@ export interface RedisGroup {
 const SCHEMES = { Redis: ['redis:', 'rediss:'], Consul: ['http:', 'https:'] };
 /** The full grammar is in `libs/internal/storage/redis-client/src/redis-url.ts`. */
 const GROUP = /^(rediss?)-(sentinel|cluster):\/\/(?:([^/?#]*)@)?([^@/?#]+?)(\/\d*)?(\?[^#]*)?(?:#(.+))?$/i;
+/** A query and the name of a Sentinel primary may contain an at sign. */
+const QUERY = /\?[a-z]+(-[a-z]+)+=[^#]*/;
+const PRIMARY = /(?<=^rediss?-sentinel:.*)#[^#]*$/i;
+
+export const ENCODE_LOGIN =
+  'the user and password need percent-encoding: write # as %23, / as %2F, ? as %3F and % as %25';
 
 export function redisGroupOf(text: string): RedisGroup | undefined {
   const [, scheme, kind, login, hosts = '', database = '', query = '', primary] = GROUP.exec(text) ?? [];
@@ -29,11 +35,23 @@ export function redisGroupOf(text: string): RedisGroup | undefined {
 
 /** @returns the expected form if `text` is not a URL of this kind of server, otherwise undefined. */
 export function urlRefusal(kind: ServerKind, text: string): string | undefined {
+  if (hasUnencodedLogin(text)) return ENCODE_LOGIN;
   if (kind === 'Redis' && redisGroupOf(text) !== undefined) return undefined;
   const [plain, secure] = SCHEMES[kind].map((scheme) => `${scheme}//`);
   const isUrl = URL.canParse(text) && SCHEMES[kind].includes(new URL(text).protocol) && text.includes('//');
   if (isUrl && new URL(text).hostname !== '') return undefined;
   return `expected ${plain}HOST:PORT or ${secure}HOST:PORT`;
+}
+
+/** Such a URL may still parse, with a part of the password as its port or path. */
+function hasUnencodedLogin(text: string): boolean {
+  const [, login = ''] = /:\/\/(.*)@/s.exec(text.replace(PRIMARY, '').replace(QUERY, '')) ?? [];
+  try {
+    decodeURIComponent(login);
+  } catch {
+    return true;
+  }
+  return /[/?#]/.test(login);
 }
 
 /** The URL without user and password, for display. */

@@ -12,7 +12,7 @@ import {
 } from '../start-flags.ts';
 import { readSettings } from './settings-file.ts';
 
-const SETTING_VARIABLES: Readonly<Partial<Record<SettingName, string>>> = {
+export const SETTING_VARIABLES: Readonly<Partial<Record<SettingName, string>>> = {
   redis: 'RINGWATCH_REDIS_URL',
   'config-redis-url': 'RINGWATCH_CONFIG_REDIS_URL',
   consul: 'RINGWATCH_CONSUL_URL',
@@ -24,11 +24,12 @@ const SETTING_VARIABLES: Readonly<Partial<Record<SettingName, string>>> = {
 };
 
 /** The data folder follows these flags by itself, so a saved value would become outdated. */
-const REMEMBERED: ReadonlySet<string> = new Set(['single', 'brokers', 'with-services']);
-/** These belong to the CLI, or to one start. */
-const UNSAVED_VARIABLES =
-  /^RINGWATCH_(BROKER|GATEWAY|CERTIFICATES|TOKEN_FILE|CLI_ACCESS|CONFIG|RESTORE|JOIN_TOKEN|TEST_.*)$/;
+const LAYOUT: ReadonlySet<string> = new Set(['single', 'brokers', 'with-services']);
+/** The CLI's credentials, a file that the launcher ignores, and the settings of a single start. */
+const UNSAVED = /^(demo|RINGWATCH_(CERTIFICATES|TOKEN_FILE|CONFIG|RESTORE|HOLD_VERSION|DEMO.*))$/;
 const PATH_VARIABLES = /^RINGWATCH_.*_(FILE|DIR)$/;
+/** These name a file too, except for the value `config` of `RINGWATCH_ACCESS`. */
+const OTHER_PATH_VARIABLES = /^RINGWATCH_(ACCESS|ALERTING_CONFIG|AUTHORITY|SESSION_KEYS)$/;
 const PATHS = ['receivers', 'prometheus-config'] as const;
 
 /**
@@ -37,41 +38,43 @@ const PATHS = ['receivers', 'prometheus-config'] as const;
  */
 export function takeSavedSettings(flags: StartFlags, env: NodeJS.ProcessEnv, data: string): Settings {
   const { unset = [] } = flags;
-  const unknown = unset.find((name) => !isSaved(name));
-  const names = SETTING_NAMES.filter((name) => !REMEMBERED.has(name));
+  // An existing file may have demo hosts, which no start takes.
+  const unknown = unset.find((name) => !isSaved(name) && name !== 'demo');
+  const names = SETTING_NAMES.filter(isSaved);
   if (unknown !== undefined)
     throw new Error(`--unset takes one of ${names.join(', ')} or a variable, got ${JSON.stringify(unknown)}`);
-  const omitted = new Set([...unset, ...Object.keys(flags), ...Object.keys(readVariables(env))]);
+  const omitted = new Set(['demo', ...unset, ...Object.keys(flags), ...Object.keys(readVariables(env))]);
   if (omitted.has('single') || omitted.has('brokers')) omitted.add('single').add('brokers');
   if (unset.includes('listen')) omitted.add('advertise');
   const saved = readSettings(data, (name) => !omitted.has(name));
   return withAbsolutePaths(saved, data);
 }
 
-/** Returns the settings that `--save` writes. @param flags include the saved settings and the variables. */
-export function listSettingsToSave(flags: Settings, cwd: string): Settings {
-  const kept = Object.entries(flags).filter(([name]) => isSaved(name));
-  return withAbsolutePaths(Object.fromEntries(kept) as Settings, cwd);
+/** Returns the flags and variables that a start saves, with paths that hold in any working directory. */
+export function listSettingsToSave(given: Settings, cwd: string): Settings {
+  const kept = Object.entries(given).filter(([name]) => isSaved(name));
+  const settings = withAbsolutePaths(Object.fromEntries(kept) as Settings, cwd);
+  for (const [name, path] of Object.entries(settings)) {
+    const isPath = isVariableName(name) && OTHER_PATH_VARIABLES.test(name) && path !== 'config';
+    if (isPath) settings[name] = resolve(cwd, String(path));
+  }
+  return settings;
 }
 
-/** Returns the settings of this start that the file lacks, or has with another value. */
-export function listUnsavedSettings(given: Settings, data: string, cwd: string): string[] {
-  const wanted = listSettingsToSave(given, cwd);
-  const isEqual = ([name, value]: [string, unknown]): boolean => {
-    try {
-      const saved = readSettings(data, (candidate) => candidate === name);
-      return isDeepStrictEqual(withAbsolutePaths(saved, data), { [name]: value });
-    } catch {
-      return false;
-    }
-  };
-  return Object.entries(wanted).flatMap((entry) => (isEqual(entry) ? [] : [entry[0]]));
+/** Returns whether the file has exactly these settings. A file that lacks one of its secrets does not. */
+export function hasSavedSettings(data: string, settings: Settings): boolean {
+  try {
+    const saved = readSettings(data, () => true);
+    return isDeepStrictEqual(withAbsolutePaths(saved, data), settings);
+  } catch {
+    return false;
+  }
 }
 
-function isSaved(name: string): boolean {
-  if (!isVariableName(name)) return isSettingName(name) && !REMEMBERED.has(name);
-  if (name === 'RINGWATCH_HOLD_VERSION') return false;
-  return !UNSAVED_VARIABLES.test(name) && !Object.values(SETTING_VARIABLES).includes(name);
+export function isSaved(name: string): boolean {
+  if (UNSAVED.test(name)) return false;
+  if (isVariableName(name)) return !Object.values(SETTING_VARIABLES).includes(name);
+  return isSettingName(name) && !LAYOUT.has(name);
 }
 
 /** An empty variable counts as unset. Commas separate the values of a repeatable flag. */

@@ -1,11 +1,11 @@
-/** `start --save`, and the lines that tell the user which settings a start has read and written. */
+/** Saves the settings of a start, and tells the user which settings it has read and written. */
 import { toFault } from '@ringwatch/kernel';
 import type { Settings } from '../start-flags.ts';
 import { settingsFileIn, writeSettings } from './settings-file.ts';
 
 /** The line omits the values, which may be secret. */
 export function describeTakenSettings(data: string, names: readonly string[]): string {
-  return `settings from ${settingsFileIn(data)}: ${names.join(', ')}`;
+  return `settings from ${settingsFileIn(data)}: ${names.join(', ')}; --unset NAME removes one`;
 }
 
 /**

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { decodeText } from '@ringwatch/kernel/text';
 import { replaceFile } from '@ringwatch/kernel/system';
-import { YamlTree, type Entry } from '@ringwatch/yaml-tree';
+import { parseBoolean, YamlTree, type Entry } from '@ringwatch/yaml-tree';
 import {
   formatSettingName,
   isSettingName,
@@ -18,7 +18,7 @@ const BYTES_MAX = 1024 * 1024;
 /** The value that refers to the file of secrets. */
 const SECRET = '(secret)';
 const HEADER = `# The flags of "ringwatch start" for this folder. A flag or a variable overrides its setting.
-# "ringwatch start --save" rewrites this file. A value ${SECRET} is in secrets/${FILE}.
+# A start that changes a setting rewrites this file. A value ${SECRET} is in secrets/${FILE}.
 `;
 const EXPECTED_NAMES = `${SETTING_NAMES.join(', ')}, or a variable that begins with RINGWATCH_`;
 const SECRETS_HEADER = `# The secret values of ../${FILE}.\n`;
@@ -49,7 +49,7 @@ export function readSettings(data: string, isWanted: (name: Name) => boolean): S
     if (secret !== undefined) return secret;
     throw new Error(
       `cannot read the setting ${name} of ${path}: ${secretsFileIn(data)} lacks its secret value. ` +
-        `Restore that file, or give ${formatSettingName(name)} with --save.`,
+        `Restore that file, or give ${formatSettingName(name)} or --unset ${name}.`,
     );
   };
   const resolved = wanted.map(([name, value]) => [name, isReference(value) ? resolve(name) : value]);
@@ -114,11 +114,17 @@ function readText(path: string): string {
 }
 
 function readValue(tree: YamlTree, name: Name, entry: Entry): Value {
-  if (isVariableName(name)) return tree.text(entry, name);
+  if (isVariableName(name)) {
+    const text = tree.text(entry, name);
+    // The apps read a switch in lower case only. A quoted value may be a token, and keeps its case.
+    const isSwitch = /^(true|false)$/i.test(text) && tree.describe(entry).kind === 'other';
+    return isSwitch ? text.toLowerCase() : text;
+  }
   const flag = SETTING_FLAGS[name];
   if ('multiple' in flag) return tree.texts(entry, name);
   const text = tree.text(entry, name);
   if (flag.type === 'string') return text;
-  if (text !== 'true' && text !== 'false') tree.fail(entry.line, `${name} must be true or false`);
-  return text === 'true';
+  const isOn = parseBoolean(text);
+  if (isOn === undefined) tree.fail(entry.line, `${name} must be true or false`);
+  return isOn ?? false;
 }

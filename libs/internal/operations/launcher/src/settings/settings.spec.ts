@@ -12,12 +12,15 @@ function createFolder() {
   const secrets = join(data, 'secrets', 'start.yml');
   const parse = (args: string[] = [], env = {}, cwd = '/home') =>
     parseStartOptions(['--data', data, ...args], env, cwd) as StartOptions;
-  const save = (args: string[], env = {}) => saveSettings(data, parse([...args, '--save'], env).toSave!);
+  const save = async (args: string[], env = {}) => {
+    const { toSave } = parse(args, env);
+    return toSave === undefined ? '' : saveSettings(data, toSave);
+  };
   return { data, file, secrets, parse, save };
 }
 
 const FLAGS = [
-  '--listen=0.0.0.0 --advertise=m1.example --port-base=9000 --demo=2 --consul=http://c:8500',
+  '--listen=0.0.0.0 --advertise=m1.example --port-base=9000 --consul=http://c:8500',
   '--redis=redis-sentinel://u:hush@a:1,b:2#main --config-redis-url=redis://r --receivers=r.yml',
   '--prometheus-config=p.yml --scrape=node=http://a/m --scrape=http://b/"m",\\n',
   '--webhook-url=https://w/hush --alertmanager-url=http://am/?key=hush',
@@ -28,16 +31,39 @@ test('a plain start in another directory repeats all saved flags', async () => {
   const first = parse(FLAGS);
   await save(FLAGS);
   const second = parse([], {}, '/elsewhere');
-  expect(second).toEqual({
-    ...first,
-    unsaved: undefined,
-    taken: expect.any(Array),
-    used: second.taken,
-    variables: {},
-  });
-  expect(second.taken).toHaveLength(12);
-  expect(first.unsaved).toHaveLength(12);
-  expect(parse([...FLAGS, '--demo=3']).unsaved).toEqual(['demo']);
+  expect(second).toEqual({ ...first, toSave: undefined, taken: first.named, variables: {} });
+  expect(second.taken).toHaveLength(11);
+});
+
+test('--save is the default, and contradicts --no-save', () => {
+  const { parse } = createFolder();
+  expect(parse([...FLAGS, '--save'])).toEqual({ ...parse(FLAGS), saves: true });
+  expect(() => parse(['--save', '--no-save'])).toThrow('--save contradicts --no-save');
+});
+
+test('demo hosts and one-off actions are not saved', () => {
+  const { parse } = createFolder();
+  const flags = ['--demo=2', '--hold-version', '--replace-redis', '--json'];
+  const names = ['DEMO', 'DEMO_HISTORY_MS', 'HOLD_VERSION', 'RESTORE', 'TOKEN_FILE', 'CERTIFICATES'];
+  const options = parse(flags, Object.fromEntries(names.map((name) => [`RINGWATCH_${name}`, '1'])));
+  expect(options).toMatchObject({ demo: 2, holdsVersion: true, replacesRedis: true });
+  expect(options.toSave).toBeUndefined();
+});
+
+test('the demo hosts of an existing file are dropped', () => {
+  const { file, parse } = createFolder();
+  writeFileSync(file, 'demo: "5"\nport-base: "9000"\n');
+  expect(parse().demo).toBe(0);
+  expect(parse(['--unset=demo']).toSave).toEqual({ 'port-base': '9000' });
+});
+
+test('a start that changes nothing leaves an edited file as it is', async () => {
+  const { data, file, save } = createFolder();
+  const text = '# mine\nsingle: true\nreceivers: r.yml\nport-base: 9000\n';
+  writeFileSync(file, text);
+  await save([]);
+  await save(['--port-base=9000', `--receivers=${join(data, 'r.yml')}`]);
+  expect(readFileSync(file, 'utf8')).toBe(text);
 });
 
 test('credentials are only among the secrets, and leave with their setting', async () => {
@@ -50,32 +76,60 @@ test('credentials are only among the secrets, and leave with their setting', asy
   expect(existsSync(secrets)).toBe(false);
 });
 
-test('flags and variables override the file, and last only with --save', async () => {
+test('flags, variables and --unset change the file, except with --no-save', async () => {
   const { parse, save } = createFolder();
-  await save(['--redis=redis://saved', '--demo=1', '--webhook-url=http://saved']);
+  await save([
+    '--redis=redis://saved',
+    '--port-base=9000',
+    '--webhook-url=http://saved',
+    '--consul=http://c',
+  ]);
+  const before = parse();
+  const flags = ['--port-base=9100', '--unset=consul'];
   const env = { RINGWATCH_REDIS_URL: 'redis://variable', RINGWATCH_WEBHOOK_URL: 'http://a, http://b' };
-  expect(parse(['--demo=2'], env)).toMatchObject({ redis: 'redis://variable', demo: 2, webhooks: [] });
-  expect(parse()).toMatchObject({ redis: 'redis://saved', demo: 1, webhooks: ['http://saved'] });
-  await save([], env);
-  expect(parse()).toMatchObject({ redis: 'redis://variable', demo: 1, webhooks: ['http://a', 'http://b'] });
+  const webhooks = ['http://a', 'http://b'];
+  const changed = { redis: 'redis://variable', portBase: 9_100, webhooks, consul: undefined };
+  expect(parse([...flags, '--no-save'], env)).toMatchObject(changed);
+  await save([...flags, '--no-save'], env);
+  expect(parse()).toEqual(before);
+  await save(flags, env);
+  expect(parse()).toMatchObject(changed);
 });
 
-test('a start names the unsaved settings of the last start that it lacks', async () => {
-  const { parse } = createFolder();
-  await writeLastStart(parse(['--webhook-url=http://w', '--demo=1'], { RINGWATCH_RETAINED_MS: '1h' }));
-  expect(describeForgotten(parse(['--demo=2']))).toContain('had RINGWATCH_RETAINED_MS, --webhook-url, which');
-  const variables = { RINGWATCH_WEBHOOK_URL: 'http://w', RINGWATCH_RETAINED_MS: '2h' };
-  expect(describeForgotten(parse(['--demo=2'], variables))).toBeUndefined();
-});
-
-test('every start names a forgotten webhook, until it is unset', async () => {
-  const { parse } = createFolder();
-  await writeLastStart(parse(['--webhook-url=http://w', '--demo=1']));
+test('the first start after an upgrade names the unsaved settings that it lacks', async () => {
+  const { data, parse } = createFolder();
+  const record = { format: 1, unsaved: ['RINGWATCH_RETAINED_MS', 'demo'], forgotten: ['webhook-url'] };
+  writeFileSync(join(data, 'last-start.json'), JSON.stringify(record));
+  expect(describeForgotten(parse())).toContain('had RINGWATCH_RETAINED_MS, --webhook-url, which');
+  expect(describeForgotten(parse(['--unset=webhook-url'], { RINGWATCH_RETAINED_MS: '2h' }))).toBeUndefined();
   await writeLastStart(parse());
-  await writeLastStart(parse());
-  expect(describeForgotten(parse())).toContain('had --webhook-url, which');
-  await writeLastStart(parse(['--unset=webhook-url']));
   expect(describeForgotten(parse())).toBeUndefined();
+});
+
+test('a variable that names a file is saved with an absolute path', () => {
+  const { parse } = createFolder();
+  const { toSave } = parse([], { RINGWATCH_ACCESS: 'a.json', RINGWATCH_SESSION_KEYS: 'keys' });
+  expect(toSave).toEqual({ RINGWATCH_ACCESS: '/home/a.json', RINGWATCH_SESSION_KEYS: '/home/keys' });
+  expect(parse([], { RINGWATCH_ACCESS: 'config' }).toSave).toEqual({ RINGWATCH_ACCESS: 'config' });
+});
+
+test.each([
+  ['True', true],
+  ['yes', true],
+  ['ON', true],
+  ['FALSE', false],
+  ['no', false],
+])('single: %s is %s', (text, single) => {
+  const { file, parse } = createFolder();
+  writeFileSync(file, `single: ${text}\n`);
+  expect(parse().single).toBe(single);
+});
+
+test("a variable's switch is read in any case, and its quoted text keeps its case", () => {
+  const { file, parse } = createFolder();
+  writeFileSync(file, 'RINGWATCH_HEARTBEAT: True\nRINGWATCH_ZONE: "True"\nRINGWATCH_ALIASES: on\n');
+  const expected = { RINGWATCH_HEARTBEAT: 'true', RINGWATCH_ZONE: 'True', RINGWATCH_ALIASES: 'on' };
+  expect(parse().variables).toEqual(expected);
 });
 
 test('--unset listen also omits advertise', async () => {
@@ -87,10 +141,12 @@ test('--unset listen also omits advertise', async () => {
 
 test('the layout is not saved, and a flag overrides a written layout', async () => {
   const { file, parse, save } = createFolder();
-  expect(await save(['--single', '--json'])).toBe(`saved in ${file}: no settings`);
+  await save(['--single']);
+  expect(existsSync(file)).toBe(false);
   writeFileSync(file, 'single: true\n');
   expect(parse()).toMatchObject({ single: true, brokers: 1 });
   expect(parse(['--brokers=3'])).toMatchObject({ single: false, brokers: 3 });
+  expect(await save(['--brokers=3'])).toBe(`saved in ${file}: no settings`);
 });
 
 test('the variables of the processes are saved, with their texts among the secrets', async () => {
@@ -103,7 +159,6 @@ test('the variables of the processes are saved, with their texts among the secre
   await save([], {
     ...variables,
     RINGWATCH_CONSUL_CA_FILE: 'ca.pem',
-    RINGWATCH_BROKER: 'http://b',
     HOME: '/',
   });
   expect(parse().variables).toEqual({ ...variables, RINGWATCH_CONSUL_CA_FILE: '/home/ca.pem' });
@@ -127,8 +182,8 @@ test.each([
   ['UTF-16', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
 ])('an edited file in %s is read', (_, encode) => {
   const { data, file, parse } = createFolder();
-  writeFileSync(file, encode('# mine\ndemo: 5\nscrape: http://a/m\nreceivers: r.yml\nconsul:\n'));
-  expect(parse()).toMatchObject({ demo: 5, scrape: ['http://a/m'], receivers: join(data, 'r.yml') });
+  writeFileSync(file, encode('# mine\nport-base: 9000\nscrape: http://a/m\nreceivers: r.yml\nconsul:\n'));
+  expect(parse()).toMatchObject({ portBase: 9_000, scrape: ['http://a/m'], receivers: join(data, 'r.yml') });
 });
 
 test.each([
@@ -138,7 +193,7 @@ test.each([
   ['single: maybe', 'start.yml:1: single must be true or false'],
   ['redis: [a, b]', 'start.yml:1: redis must be text'],
   ['--listen 10.0.0.5', 'start.yml:1: the file must be a mapping'],
-  ['demo: many', /--demo takes 0 to 1000, got "many"\nsettings from .*start.yml: demo; --unset/],
+  ['port-base: low', /--port-base takes .* got "low"\nsettings from .*start.yml: port-base; --unset/],
   ['#'.repeat(2 ** 20 + 1), 'exceeds the limit of 1048576 bytes'],
 ])('an invalid file %# is refused', (text, message) => {
   const { file, parse } = createFolder();

@@ -5,7 +5,6 @@ import { describeCopy } from '../servers/config-copy.ts';
 import type { Endpoints } from '../endpoints.ts';
 import { brokerNames } from '../ports.ts';
 import { withoutSecrets } from '../servers/server-urls.ts';
-import { formatSettingName } from '../start-flags.ts';
 import type { StartOptions } from '../start-options.ts';
 import { receiversFileIn, targetsFileIn } from '../folder/watched-files.ts';
 
@@ -35,7 +34,7 @@ export function summarizeSystem({ brokers, data }: StartOptions, endpoints: Endp
 }
 
 export function describeSystem(
-  { brokers, single, redis, configRedis, consul, data, demo, receivers, unsaved = [] }: StartOptions,
+  { brokers, single, redis, configRedis, consul, data, demo, receivers, saves = true }: StartOptions,
   endpoints: Endpoints,
   pidOf: PidOf,
   { quic, hasReceivers, operatorVariables = [] }: SystemState,
@@ -58,7 +57,7 @@ export function describeSystem(
     configuration  ${store(consul)}${describeCopy({ redis, configRedis })}
     alerts         ${hasReceivers ? 'sent to the given receivers' : nobody}
     targets        add exporters to ${targetsFileIn(data)}
-    restarts       ${describeRestarts(unsaved)}
+    restarts       ${describeRestarts(saves)}
 
 ${brokerLines.join('\n')}
     config-sync    ${url('sync')}   gRPC ${endpoints.address('syncGrpc')}
@@ -81,8 +80,7 @@ function describeDiscovery(data: string): string {
     : `with --data ${quoteShell(data)}`;
 }
 
-function describeRestarts(unsaved: readonly string[]): string {
-  if (unsaved.length > 0)
-    return `add --save, or a plain start lacks ${unsaved.map(formatSettingName).join(', ')}`;
+function describeRestarts(saves: boolean): string {
+  if (!saves) return 'a plain start returns to the saved settings, because of --no-save';
   return 'a plain start keeps all settings; "ringwatch service install" starts it after a reboot';
 }

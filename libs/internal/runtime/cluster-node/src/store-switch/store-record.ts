@@ -87,7 +87,7 @@ export function redisRequired(phase: RecordedPhase | StorePhase): Fault {
       : `The history ${phase === 'stale' ? 'is in' : 'has moved to'} that Redis`;
   const detail =
     `cannot run without Redis: this cluster ${phase === 'stale' ? 'uses' : 'has switched to'} it; ` +
-    `set ${REDIS_FLAG}, or pass --redis URL --save to ringwatch start. ${history}. ` +
+    `set ${REDIS_FLAG}, or pass --redis URL to ringwatch start. ${history}. ` +
     'See docs/operations/storage.md#go-back-to-the-embedded-store';
   return new Fault('failed_precondition', detail, { reason: 'redis_required' });
 }

@@ -240,7 +240,7 @@ test('neither a stale store nor a moved store is used without Redis', async () =
   };
   expect(await start(true, true)).toBe(false);
   expect(await start(true)).toBe(false);
-  await expect(start(false)).rejects.toThrow('pass --redis URL --save');
+  await expect(start(false)).rejects.toThrow('pass --redis URL to ringwatch start');
   await (await StoreRecord.open(dataDir)).save('moved');
   expect(await start(true)).toBe(false);
   await expect(start(false)).rejects.toMatchObject({ reason: 'redis_required' });
