@@ -39,7 +39,7 @@ export interface FolderContent {
 const IGNORED = [
   /^[.#~]|~$/,
   /\.(bak|backup|old|orig|rej|save|sw[a-p]|tmp|md)$/i,
-  /^(readme(\.txt)?|thumbs\.db|desktop\.ini|__MACOSX|node_modules)$|:Zone\.Identifier$/i,
+  /^(readme(\.txt)?|thumbs\.db|desktop\.ini|__MACOSX|lost\+found|node_modules)$|:Zone\.Identifier$/i,
 ];
 
 /** Returns the sorted entries of a folder, except those that are never documents. */

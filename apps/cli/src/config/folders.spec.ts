@@ -38,6 +38,7 @@ test('hidden files, backups and notes are ignored', () => {
     'routes/a.json': '{}',
     'routes/db.table.YML': 'a: 1',
     '.git/x.json': '?',
+    'lost+found/x.json': '?',
     'scripts/run.sh': '?',
   });
   const { documents, ...rest } = readFolder(folder);

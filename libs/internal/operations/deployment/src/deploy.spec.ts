@@ -228,6 +228,13 @@ test('a removed machine keeps its secrets, and its steps are reported until they
   expect((await workstation.deploy(ONE_MACHINE)).removals).toEqual([]);
 });
 
+test('the root of a new disk takes a deployment, and keeps its lost+found', async () => {
+  const workstation = new Workstation();
+  workstation.write('deployment/lost+found/#12', 'recovered');
+  await workstation.deploy(ONE_MACHINE);
+  expect(workstation.read('lost+found/#12')).toBe('recovered');
+});
+
 test.each([
   ['another cluster', ONE_MACHINE.replace('prod', 'test'), undefined, 'belongs to the cluster prod'],
   ['only new brokers', ONE_MACHINE.replace('m1', 'm2'), undefined, 'a new cluster would form'],

@@ -68,7 +68,7 @@ export async function deploy(inventory: Inventory, options: DeployOptions): Prom
 
 /** A run deletes files, so it accepts only an empty folder or an earlier deployment. */
 function claim(folder: OutputFolder): void {
-  const isEmpty = folder.list('.').every((name) => name === 'secrets');
+  const isEmpty = folder.list('.').every((name) => name === 'secrets' || name === 'lost+found');
   if (!isEmpty && !folder.has('secrets/authority')) {
     const cause = `${folder.root} is not empty, and has no secrets/authority of an earlier run`;
     const remedy = 'restore its folder "secrets", or choose another --out';

@@ -1,9 +1,9 @@
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { openBackup, partsIn, writeIndex } from './backup-folder.ts';
+import { createBackupFolder, openBackup, partsIn, writeIndex } from './backup-folder.ts';
 import { readPart, writePart } from './part-files.ts';
 
 const values = ['größe', 'line\u2028separator', 'x'.repeat(100_000), 'a', 'b'];
@@ -20,6 +20,15 @@ async function writeBackup(): Promise<string> {
   await writeIndex(folder, { version: 2, time: '', hosts: '*', reports: 0, lacks: [], files: [], parts });
   return folder;
 }
+
+test('the root of a new disk takes a backup, and a folder with any other entry does not', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'backup-'));
+  mkdirSync(join(folder, 'lost+found'));
+  await expect(createBackupFolder(folder)).resolves.toBeUndefined();
+  mkdirSync(join(folder, 'other'));
+  await expect(createBackupFolder(folder)).rejects.toThrow('is not empty');
+  rmSync(folder, { recursive: true });
+});
 
 test('a part of several files has every line once, in order', async () => {
   const folder = await writeBackup();

@@ -44,11 +44,13 @@ export const BACKUP_VERSIONS = { withoutSamples: 2, withSamples: 3, withSampleRo
 const VERSION_MAX = BACKUP_VERSIONS.withSampleRollups;
 const INDEX = 'backup.json';
 const FILE_OPTIONS = { flush: true, mode: 0o600 };
+/** The root of a new file system has this folder. */
+export const MOUNT_ENTRY = 'lost+found';
 
 /** @throws {Failure} when `folder` is not empty. */
 export async function createBackupFolder(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
-  if ((await readdir(folder)).length > 0)
+  if ((await readdir(folder)).some((name) => name !== MOUNT_ENTRY))
     throw new Failure(`${folder} is not empty: a backup needs a folder of its own`, EXIT.usage);
   makePrivateFolder(folder);
 }

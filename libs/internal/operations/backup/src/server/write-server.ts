@@ -5,6 +5,7 @@ import { dirname, join, sep } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
 import { EXIT, Failure } from '@ringwatch/operator-client';
 import { expandFiles } from '@ringwatch/scrape/prometheus';
+import { MOUNT_ENTRY } from '../backup/backup-folder.ts';
 import { rewriteReferences } from './file-references.ts';
 import type { Server } from './server-part.ts';
 
@@ -17,8 +18,6 @@ export interface WrittenServer {
 
 /** Holds the files from outside the original folder that this machine lacks, below their former paths. */
 const EXTERNAL = 'external';
-/** The root of a new file system has this folder. */
-const MOUNT_ENTRY = 'lost+found';
 
 /** @throws {Failure} unless `data` is absent or empty. */
 export async function requireFreshFolder(data: string): Promise<void> {
