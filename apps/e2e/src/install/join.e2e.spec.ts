@@ -3,9 +3,10 @@ import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { connect, createServer as createTcpServer, type AddressInfo } from 'node:net';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { promisify } from 'node:util';
 import { ChildApp } from '@ringwatch/testing';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -280,6 +281,40 @@ test(
     expect(await shell(`${withoutToken} --dir agent --no-start`)).toContain('web-1 had already joined');
   },
 );
+
+test('--advertise takes forwarded ports, and a further join keeps the address that works', async () => {
+  // The router is a second address. It forwards the gateway's port, and the broker's under another number.
+  const router = '127.0.0.3';
+  const forward = async (port: number, target: number): Promise<number> => {
+    const server = createTcpServer((socket) => pipeline(socket, connect(target, ADDRESS), socket, () => {}));
+    await once(server.listen(port, router), 'listening');
+    onTestFinished(() => void server.close());
+    return (server.address() as AddressInfo).port;
+  };
+  const gatewayPort = await forward(0, portBase + 4);
+  const brokerPort = await forward(0, portBase + 1);
+  const rejoin = (): Promise<string> => shell(`${savedCommand()} --no-start --dir routed --host-id routed-1`);
+  const readBrokers = (): string | undefined =>
+    /^brokers: \["(.*)"\]$/m.exec(readFileSync(join(root, 'routed/agent.yaml'), 'utf8'))?.[1];
+
+  await start('--listen', ADDRESS, '--advertise', `${router}:${gatewayPort},${brokerPort}`);
+  expect(await rejoin()).toContain(`routed-1 has joined https://${router}:${gatewayPort}`);
+  expect(readBrokers()).toBe(`${router}:${brokerPort}`);
+  const { child } = await startInstalled('routed');
+  await expect.poll(() => statusOf('routed-1'), SOON).toBe('online');
+  await child.stop();
+
+  // Another service has the broker's own port number on the router.
+  const stranger = createServer().listen(portBase + 1, router);
+  onTestFinished(() => void stranger.close());
+  await start('--listen', ADDRESS, '--advertise', `${router}:${gatewayPort}`);
+  expect(await rejoin()).toContain('kept your brokers');
+  expect(readBrokers()).toBe(`${router}:${brokerPort}`);
+
+  await start('--listen', ADDRESS, '--unset', 'advertise');
+  await rejoin();
+  expect(readBrokers()).toBe(`${ADDRESS}:${portBase + 1}`);
+}, 240_000);
 
 test('a released id admits another machine, and the former token stops working', async () => {
   await shell('ringwatch join release web-1');

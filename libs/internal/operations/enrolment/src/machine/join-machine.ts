@@ -26,7 +26,7 @@ import {
 import { obtainToken } from './host-token.ts';
 import { JoinClient } from './join-client.ts';
 import type { JoinOptions } from './join-options.ts';
-import { chooseRoute, findProxy, isReachable } from './join-route.ts';
+import { chooseRoute, countWorking, findProxy, isReachable } from './join-route.ts';
 import { canServiceRun, installService, prepareService, SERVICE, SERVICE_PATHS } from './systemd-service.ts';
 
 const AGENT_HTTP_ADDRESS = '127.0.0.1:7401';
@@ -110,8 +110,9 @@ async function configureAgent(
     clock,
   });
   const { hostId, brokers, hasNewToken } = admission;
-  const ownBrokers = findOwnBrokers(previous, saved);
   const proxy = findProxy(url, { ...proxyVariables, url: proxyVariables.url || readSavedProxy(saved) });
+  const forwarded = await findForwardedBrokers(saved['brokers'] ?? [], brokers, proxy, authority);
+  const ownBrokers = forwarded ?? findOwnBrokers(previous, saved);
   const route = await chooseRoute(ownBrokers ?? brokers, proxy);
   if (route.proxy !== undefined) await writePrivate(paths.proxy, `${route.proxy.href}\n`);
   const isPortTaken = previous === undefined && (await isReachable(AGENT_HTTP_ADDRESS));
@@ -123,7 +124,8 @@ async function configureAgent(
     ...(labels.length > 0 && { label: labels }),
     ...(isPortTaken && { 'http-port': 0 }),
   });
-  await writePrivate(paths.config, recordGrantedBrokers(text, brokers));
+  // A new record would mark forwarded addresses as the operator's, and keep them after they stop working.
+  await writePrivate(paths.config, forwarded === undefined ? recordGrantedBrokers(text, brokers) : text);
   if (route.proxy === undefined) rmSync(paths.proxy, { force: true });
   return [
     `${hostId} ${hasNewToken ? 'has joined' : 'had already joined'} ${url.origin}`,
@@ -131,6 +133,21 @@ async function configureAgent(
     ...route.lines,
     `the agent's flags are in ${paths.config}`,
   ];
+}
+
+/** Returns the saved brokers if more of them work than of the server's, as behind a router. */
+async function findForwardedBrokers(
+  saved: readonly string[],
+  granted: readonly string[],
+  proxy: URL | undefined,
+  authority: string,
+): Promise<readonly string[] | undefined> {
+  if (saved.every((address) => granted.includes(address))) return undefined;
+  const [savedCount, grantedCount] = await Promise.all([
+    countWorking(saved, proxy, authority),
+    countWorking(granted, proxy, authority),
+  ]);
+  return savedCount > grantedCount ? saved : undefined;
 }
 
 /** A root shell often lacks the variables of the first join, so their absence does not remove the proxy. */

@@ -1,6 +1,7 @@
 /** Chooses between a direct connection to the server and a tunnel through an HTTP proxy. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import { parseHostPort } from '@ringwatch/kernel';
 import { openTunnel, selectProxy } from '@ringwatch/scrape';
 
@@ -68,6 +69,34 @@ export async function chooseRoute(brokers: readonly string[], proxy: URL | undef
   }
   const remedy = "allow these ports in the proxy and in the server's firewall";
   return { proxy, lines: [notice, `warning: cannot connect to ${blocked}: ${cause}; ${remedy}`] };
+}
+
+/**
+ * Counts the addresses at which the server of `authority` responds, directly or through `proxy`. An open port
+ * is no proof, because a router may forward it to another service.
+ */
+export async function countWorking(
+  addresses: readonly string[],
+  proxy: URL | undefined,
+  authority: string,
+): Promise<number> {
+  const routes = new Set([proxy, undefined]);
+  const attempts = addresses.map((address) =>
+    Promise.any(routes.values().map((route) => verifyServer(address, route, authority))),
+  );
+  const outcomes = await Promise.allSettled(attempts);
+  return outcomes.filter(({ status }) => status === 'fulfilled').length;
+}
+
+async function verifyServer(address: string, proxy: URL | undefined, ca: string): Promise<void> {
+  const socket = await openConnection(address, proxy);
+  // The CA identifies the server.
+  const secured = connectTls({ socket, ca, ALPNProtocols: ['h2'], checkServerIdentity: () => undefined });
+  try {
+    await once(secured, 'secureConnect', { signal: AbortSignal.timeout(CONNECT_MS) });
+  } finally {
+    secured.destroy();
+  }
 }
 
 /** Returns whether a direct TCP connection to `host:port` succeeds. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { quoteShell } from '@ringwatch/kernel/text';
 import { replaceFile } from '@ringwatch/kernel/system';
 import type { Ports } from '../ports.ts';
-import type { ListenOption } from './listen-option.ts';
+import { formatAdvertise, type ListenOption } from './listen-option.ts';
 
 const FILE = 'listen.json';
 const FORMAT = 1;
@@ -22,13 +22,20 @@ export interface AddressMove {
   readonly flags: string;
 }
 
+/** Returns the port at which joined machines reach the first broker. */
+export function findAgentPort({ publicPorts, ports }: ListenRecord): number | undefined {
+  return publicPorts?.[1] ?? ports['brokerGrpc'];
+}
+
 /** Returns the move that this start makes, if any. */
 export function findMove(before: ListenRecord | undefined, now: ListenRecord): AddressMove | undefined {
   if (before === undefined) return undefined;
   const flags: string[] = [];
   const { brokerGrpc: port } = before.ports;
-  if (before.publicHost !== now.publicHost)
-    flags.push(`--listen ${quoteShell(before.address)} --advertise ${quoteShell(before.publicHost)}`);
+  const isMoved = before.publicHost !== now.publicHost || findAgentPort(before) !== findAgentPort(now);
+  if (!isMoved) return undefined;
+  if (formatAdvertise(before) !== formatAdvertise(now))
+    flags.push(`--listen ${quoteShell(before.address)} --advertise ${quoteShell(formatAdvertise(before))}`);
   // The gRPC port is the second of the consecutive ports.
   if (port !== undefined && port !== now.ports['brokerGrpc']) flags.push(`--port-base ${port - 1}`);
   return flags.length === 0 ? undefined : { atMs: Date.now(), flags: flags.join(' ') };
@@ -53,8 +60,10 @@ export function writeListenRecord(data: string, record: ListenRecord): Promise<v
 }
 
 /** The warning of a start without `--listen` on a folder that has had the flag. */
-export function describeClosedListeners({ address, publicHost }: ListenRecord): string {
-  const advertise = publicHost === address ? '' : ` --advertise ${quoteShell(publicHost)}`;
+export function describeClosedListeners(record: ListenRecord): string {
+  const { address } = record;
+  const advertised = formatAdvertise(record);
+  const advertise = advertised === address ? '' : ` --advertise ${quoteShell(advertised)}`;
   return (
     'enrolled agents cannot connect: without --listen, the system binds to loopback, ' +
     'without TLS and tokens. The agents buffer their reports; ' +

@@ -2,7 +2,7 @@
 import type { JoinInvitation } from '@ringwatch/enrolment';
 import { quoteShell } from '@ringwatch/kernel/text';
 import type { Endpoints } from '../endpoints.ts';
-import type { AddressMove, ListenRecord } from './listen-record.ts';
+import { findAgentPort, type AddressMove, type ListenRecord } from './listen-record.ts';
 import type { SecuredSystem } from './secured-system.ts';
 
 /** The variables that the CLI needs in addition to the addresses. */
@@ -50,7 +50,7 @@ export function describeLocalClients({ secrets }: SecuredSystem, endpoints: Endp
 
 /** The warning of a start at which the agents that joined earlier know none of the current addresses. */
 export function describeMovedAddress(before: ListenRecord, { flags }: AddressMove): string {
-  const former = `port ${before.ports['brokerGrpc']} of ${before.publicHost}`;
+  const former = `port ${findAgentPort(before)} of ${before.publicHost}`;
   const remedy = `run the join command on them again, or start with ${flags}`;
   return `enrolled agents connect to ${former}; if that no longer works, ${remedy}`;
 }
