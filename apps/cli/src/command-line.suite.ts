@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { onTestFinished, vi } from 'vitest';
+import type { Command } from 'commander';
 import { createProgram } from './program.ts';
 
 export interface Outcome {
@@ -12,7 +13,11 @@ export interface Outcome {
   readonly error?: Error;
 }
 
-export async function ringwatch(...words: string[]): Promise<Outcome> {
+export function ringwatch(...words: string[]): Promise<Outcome> {
+  return runCommand(createProgram(), words);
+}
+
+export async function runCommand(program: Command, words: readonly string[]): Promise<Outcome> {
   const output = { stdout: '', stderr: '' };
   const spies = (['stdout', 'stderr'] as const).map((name) =>
     vi.spyOn(process[name], 'write').mockImplementation((chunk) => {
@@ -21,7 +26,7 @@ export async function ringwatch(...words: string[]): Promise<Outcome> {
     }),
   );
   try {
-    await createProgram().parseAsync(words, { from: 'user' });
+    await program.parseAsync(words, { from: 'user' });
     return output;
   } catch (error) {
     return { ...output, error: error as Error };

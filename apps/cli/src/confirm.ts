@@ -1,6 +1,6 @@
 /** The prompt before a deletion or another change. */
 import { asLines, EXIT, Failure, pauseProgress } from '@ringwatch/operator-client';
-import { isAlreadyClosed, isInBackground, readLine } from './terminal-input.ts';
+import { isInBackground, readLine } from './terminal-input.ts';
 
 export interface DeletionFlags {
   readonly yes?: boolean;
@@ -8,7 +8,7 @@ export interface DeletionFlags {
 }
 
 /** A script may have a terminal too, as under `ssh -t`, and must not wait for an answer without end. */
-const UNANSWERED_SECONDS = 30;
+const ANSWER_TIMEOUT_MS = 30_000;
 
 /** Asks on the terminal. @throws {Failure} unless the answer is yes. */
 export function confirmDeletion(question: string): Promise<void> {
@@ -16,19 +16,13 @@ export function confirmDeletion(question: string): Promise<void> {
 }
 
 /** Asks on the terminal. @throws {Failure} with the message `refusal`, unless the answer is yes. */
-export async function confirmChange(question: string, refusal: string): Promise<void> {
-  const isConfirmed = await ask(`${question} [y/N] `);
-  if (!isConfirmed) throw new Failure(refusal);
-}
-
-/** @returns whether the answer is yes. */
-async function ask(prompt: string): Promise<boolean> {
-  process.stderr.write(prompt);
-  return isYes(await readLine());
-}
-
-function isYes(answer: string | undefined): boolean {
-  return /^y(es)?$/i.test(answer?.trim() ?? '');
+export async function confirmChange(question: string, refusal: string, signal?: AbortSignal): Promise<void> {
+  const unanswered = new Failure(`the question was not answered, so ${refusal}; in a script, pass --yes`);
+  if (isInBackground()) throw unanswered;
+  process.stderr.write(`${question} [y/N] `);
+  const answer = await readLine(signal);
+  if (answer === undefined) throw unanswered;
+  if (!/^y(es)?$/i.test(answer.trim())) throw new Failure(refusal);
 }
 
 /** Shows a preview, and asks. @throws {Failure} without a terminal, or unless the answer is yes. */
@@ -59,8 +53,8 @@ export function printWarnings(warnings: readonly string[]): void {
 }
 
 /**
- * Warns of a deletion that scripts may run without `--yes`. It asks only if a user can answer.
- * @throws {Failure} if the user declines.
+ * Warns of a deletion that scripts may run without `--yes`. It asks only on a terminal.
+ * @throws {Failure} if it asks, unless the answer is yes.
  */
 export async function warnBeforeDeletion(
   warnings: readonly string[],
@@ -68,12 +62,6 @@ export async function warnBeforeDeletion(
   { yes = false }: { readonly yes?: boolean },
 ): Promise<void> {
   printWarnings(warnings);
-  const isInteractive = process.stdin.isTTY && process.stderr.isTTY;
-  if (!isInteractive || yes || isInBackground()) return;
-  const deadline = AbortSignal.timeout(UNANSWERED_SECONDS * 1_000);
-  const answer = readLine(deadline);
-  if (await isAlreadyClosed(answer)) return;
-  process.stderr.write(`${question} Without an answer, this proceeds in ${UNANSWERED_SECONDS} s. [y/N] `);
-  const isConfirmed = isYes(await answer);
-  if (!isConfirmed && !deadline.aborted) throw new Failure('nothing was changed');
+  if (yes || !process.stdin.isTTY) return;
+  await confirmChange(question, 'nothing was changed', AbortSignal.timeout(ANSWER_TIMEOUT_MS));
 }

@@ -45,6 +45,7 @@ import { addServerCommands, FOLDER_COMMANDS } from './server-commands.ts';
 import { readSkipVariable } from './skip-variable.ts';
 import { addStatusCommands } from './status-commands.ts';
 import { addStoreCommands } from './store-commands.ts';
+import { announceSystem } from './system-notice.ts';
 import { addRetentionCommands } from './retention-commands.ts';
 
 export function createProgram(): Command {
@@ -139,23 +140,24 @@ function startCommandProgress(program: Command, command: Command): void {
   startProgress(group + command.name());
 }
 
+/** Chooses the system of a command, before its action runs. */
+export function prepareCommand(program: Command, command: Command, cwd = process.cwd()): void {
+  if (FOLDER_COMMANDS.includes(command.name())) return;
+  useLocalSystem(program, command, cwd);
+  announceSystem(program, command);
+}
+
 export async function runProgram(): Promise<void> {
   for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
   for (const stream of [process.stdout, process.stderr]) escapeWrites(stream);
-  let unusedFolder: string | undefined;
-  const prepare = (program: Command, command: Command): void => {
-    if (!FOLDER_COMMANDS.includes(command.name())) unusedFolder = useLocalSystem(program, command);
-    startCommandProgress(program, command);
-  };
   try {
-    await createProgram().hook('preAction', prepare).parseAsync().finally(pauseProgress);
+    const program = createProgram().hook('preAction', prepareCommand).hook('preAction', startCommandProgress);
+    await program.parseAsync().finally(pauseProgress);
   } catch (error) {
     // Commander has already printed its error.
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : EXIT.usage;
     else if (error instanceof Failure) {
       process.stderr.write(`ringwatch: ${error.message}\n`);
-      if (error.exitCode === EXIT.unavailable && unusedFolder !== undefined)
-        process.stderr.write(`ringwatch: ${unusedFolder}\n`);
       process.exitCode = error.exitCode;
     } else if (error instanceof Fault) {
       process.stderr.write(`ringwatch: ${error.detail}\n`);

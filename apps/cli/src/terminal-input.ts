@@ -1,10 +1,6 @@
 /** Reads an answer from the terminal, and detects a terminal on which nobody can answer. */
 import { fstatSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { setImmediate as nextTick, setTimeout as delay } from 'node:timers/promises';
-
-/** The time for reading the input that waits in the terminal. */
-const PENDING_INPUT_MS = 100;
 
 /** Returns undefined at the end of the input, after a hangup, and when the signal aborts. */
 export async function readLine(signal?: AbortSignal): Promise<string | undefined> {
@@ -18,16 +14,6 @@ export async function readLine(signal?: AbortSignal): Promise<string | undefined
   } finally {
     input.close();
   }
-}
-
-/**
- * Call it before the question is shown. A program such as `script` passes the end of its own input on as
- * Ctrl-D, so only the order distinguishes closed input from a user's Ctrl-D.
- */
-export async function isAlreadyClosed(line: Promise<string | undefined>): Promise<boolean> {
-  // On a busy machine, the timer may fire before the event loop has polled the terminal.
-  const isOpen = delay(PENDING_INPUT_MS).then(() => nextTick(false));
-  return Promise.race([line.then((text) => text === undefined), isOpen]);
 }
 
 /** Whether a read of the terminal would stop this process with SIGTTIN, as under `timeout` in a script. */

@@ -10,13 +10,14 @@ import {
   type Plan,
 } from '@ringwatch/operator-client';
 import type { CommandContext } from '../command-context.ts';
+import { printSystem, type SystemFlags } from '../system-notice.ts';
 import { listChanges } from './change-lines.ts';
 import type { Outcome } from './config-output.ts';
 import { readInherited, SETTINGS_ID, type DefaultSources } from './document-defaults.ts';
 import { readFolder, type FileError } from './document-folder.ts';
 import { prepareRetentionWarnings } from './retention-warnings.ts';
 
-export interface ApplyFlags {
+export interface ApplyFlags extends SystemFlags {
   readonly dryRun?: boolean;
   readonly prune?: boolean;
   readonly force?: boolean;
@@ -61,6 +62,7 @@ export async function applyFolder(
 ): Promise<Outcome> {
   const { dryRun = false } = flags;
   const { changes, unchanged, warnings: planned } = await planFolder(api, folder, flags, print);
+  if (changes.some(({ action }) => action === 'delete')) printSystem(flags);
   const warnOfRetentions = await prepareRetentionWarnings(api, changes);
   warnOfRetentions(changes);
   const sources = await readSources(api, changes);

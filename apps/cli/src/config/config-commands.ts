@@ -13,7 +13,6 @@ import {
 } from '@ringwatch/operator-client';
 import { parseDuration } from '@ringwatch/promql';
 import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
-import { LOCAL_BROKERS } from '../broker-flag.ts';
 import type { CommandContext } from '../command-context.ts';
 import { appendTo, gatewayOption } from '../query/gateway-flag.ts';
 import { resolveRuleName } from '../rules/stored-rules.ts';
@@ -98,13 +97,19 @@ function addDocumentCommands(add: AddCommand, { api: broker, print }: CommandCon
     withWriteOptions(add(...declaration))
       .option('--if-version <version>', 'fail unless the document has this version; 0-0 means absent')
       .option(...NO_DIFF);
-  add('get <family/key>', 'print the value of a document', async (api, [name], flags) => {
-    const id = parseId(name);
-    if (flags.effective !== true) return printDocument(await readStored(api, id), print);
-    // With only --config-sync, the default brokers may belong to another system.
-    const isBrokerKnown = flags.configSync === undefined || flags.broker !== LOCAL_BROKERS;
-    printDocument(await readEffective(api, id, isBrokerKnown ? broker() : undefined), print);
-  }).option('--effective', 'include the defaults of omitted fields, also if no document is stored');
+  const get: Command = add(
+    'get <family/key>',
+    'print the value of a document',
+    async (api, [name], flags) => {
+      const id = parseId(name);
+      if (flags.effective !== true) return printDocument(await readStored(api, id), print);
+      // With only --config-sync, the brokers of a folder or of the default ports may be another system.
+      const isGiven = (option: string): boolean =>
+        ['cli', 'env'].includes(get.getOptionValueSourceWithGlobals(option) ?? '');
+      const isBrokerKnown = isGiven('broker') || !isGiven('configSync');
+      printDocument(await readEffective(api, id, isBrokerKnown ? broker() : undefined), print);
+    },
+  ).option('--effective', 'include the defaults of omitted fields, also if no document is stored');
   add('list [family]', 'list the documents of a family, or of all families except access', (api, args) =>
     listDocuments(api, args.at(0), print),
   );

@@ -52,7 +52,7 @@ export const RETIRE: HostAction = {
 
 const PROMPT_HOSTS_MAX = 20;
 
-/** @throws {Failure} if the user declines. */
+/** @throws {Failure} on a terminal, unless the answer is yes. */
 export function confirmHostDeletion(ids: readonly string[], flags: Pick<Selection, 'yes'>): Promise<void> {
   const count = plural(ids.length, 'host');
   const warning =

@@ -123,7 +123,7 @@ test.each([
   expect(requests.filter((request) => request.startsWith('DELETE'))).toHaveLength(deletions);
 });
 
-test('a script with a terminal deletes a named host although nobody answers', async () => {
+test('a terminal on which nobody answers deletes no host', async () => {
   const { address, requests } = await serve(() => ({ hostId: 'db-1' }));
   typeAnswer(() => '');
   vi.spyOn(process, 'stdin', 'get').mockReturnValue(
@@ -132,6 +132,7 @@ test('a script with a terminal deletes a named host although nobody answers', as
   const soon = AbortSignal.timeout(50);
   const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(soon);
   onTestFinished(() => timeout.mockRestore());
-  await ringwatch('forget-host', 'db-1', '--broker', address);
-  expect(requests.filter((request) => request.startsWith('DELETE'))).toHaveLength(1);
+  const { error } = await ringwatch('forget-host', 'db-1', '--broker', address);
+  expect(error?.message).toMatch(/not answered.*pass --yes/);
+  expect(requests).toEqual([]);
 });

@@ -68,14 +68,7 @@ export async function syncRuleFiles(
   credentials?: Pick<GlobalFlags, 'certificates' | 'tokenFile'>,
 ): Promise<string> {
   // A start is often unattended, and may precede the mount of a volume.
-  const flags = {
-    ...credentials,
-    broker: configSync,
-    configSync,
-    skipsMissing: true,
-    keepMissing: true,
-    yes: true,
-  };
+  const flags = { ...credentials, broker: configSync, configSync, skipsMissing: true, yes: true };
   let lines: string[] = [];
   await syncRules(file, flags, (_, text) => {
     lines = text.trimEnd().split('\n');

@@ -108,12 +108,15 @@ async function syncFiles(patterns: string, ...files: string[]): Promise<string> 
 test.each<[string, () => unknown]>([
   ['a missing folder', () => remove('r')],
   ['an empty mount point', () => remove('r/a.yml', 'r/b.yml')],
+  ['truncated files', () => [write('r/a.yml', ''), write('r/b.yml', 'groups:\n')]],
+  ['truncations within a comment', () => [write('r/a.yml', '\n'), write('r/b.yml', '# groups: []')]],
+  ['a truncation within a group', () => ['a', 'b'].map((n) => write(`r/${n}.yml`, 'groups:\n- name: g'))],
   ['a mistyped pattern', () => write('prometheus.yml', 'rule_files: [r/*.yaml]')],
   ['a truncated configuration', () => write('prometheus.yml', '')],
 ])('sync deletes no rule after %s, until the configuration confirms it', async (_, accident) => {
   const config = await syncFiles('r/*.yml', 'r/a.yml', 'r/b.yml');
   accident();
-  expect(await runRules('sync', config)).toContain('warning: all stored rules are kept');
+  expect(await runRules('sync', config, '--yes')).toContain(`warning: the rules of ${root}/r/a.yml are kept`);
   expect(documents.size).toBe(2);
   await runRules('sync', write('prometheus.yml', 'rule_files: []'));
   expect(documents.size).toBe(0);
@@ -127,7 +130,7 @@ test.each<[string, string, () => unknown]>([
 ])('the command in the warning deletes the rules of %s, and asks nothing', async (_, patterns, accident) => {
   const config = await syncFiles(patterns, 'r/a.yml', 'r/b.yml');
   accident();
-  const output = await runRules('sync', config, '--keep-missing');
+  const output = await runRules('sync', config);
   expect(output).toContain(`run "ringwatch rules sync --delete-missing ${config}"`);
   typeAnswer(() => 'n');
   await runRules('sync', '--delete-missing', config);
@@ -141,14 +144,21 @@ test('--delete-missing deletes the rules of a missing file that is listed by nam
   expect([...documents.keys()]).toEqual(['R1']);
 });
 
-test('sync deletes the rules of each deleted file, including the last', async () => {
+test('sync deletes the rules of a deleted file, unless it was the last of its pattern', async () => {
   const config = await syncFiles('r/*.yml, unused/*.yml', 'r/a.yml', 'r/b.yml');
   remove('r/a.yml');
-  expect(await runRules('sync', config, '--keep-missing')).not.toContain('warning');
+  expect(await runRules('sync', config)).not.toContain('warning');
   expect([...documents.keys()]).toEqual(['R1']);
   remove('r/b.yml');
-  expect(await runRules('sync', config)).toContain('restore the file and sync again');
-  expect(documents.size).toBe(0);
+  expect(await runRules('sync', config)).toContain('b.yml are kept');
+  expect([...documents.keys()]).toEqual(['R1']);
+});
+
+test('sync keeps the rules of a mistyped pattern, although another pattern matches', async () => {
+  await syncFiles('a.yml, r/*.yml', 'a.yml', 'r/b.yml');
+  const config = write('prometheus.yml', 'rule_files: [a.yml, r/*.yaml]');
+  expect(await runRules('sync', config)).toContain('b.yml are kept, because no file matches');
+  expect(documents.size).toBe(2);
 });
 
 test('the launcher and --keep-missing keep the rules of missing and empty files', async () => {
@@ -195,8 +205,8 @@ test.each(['rule_files', 'scrape_config_files'])(
 
 test.each([
   ['import', 'r', ['--prune'], ''],
-  ['sync', 'prometheus.yml', [], ''],
-  ['sync', 'prometheus.yml', [], '# truncated'],
+  ['sync', 'prometheus.yml', [], 'groups: []'],
+  ['sync', 'prometheus.yml', [], 'groups: [{name: load, rules: []}]'],
 ])(
   '%s asks on a terminal before it deletes the rules of an emptied file',
   async (command, path, flags, text) => {

@@ -6,6 +6,7 @@ import { asLines, Failure, plural, type ConfigSyncFlags } from '@ringwatch/opera
 import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/prometheus';
 import type { CommandContext } from '../command-context.ts';
 import { warnBeforeDeletion } from '../confirm.ts';
+import { printSystem, type SystemFlags } from '../system-notice.ts';
 import { listCopyWarnings } from './copy-warnings.ts';
 import { findRuleFiles, findVanished, OwnerNames, SYNC_PREFIX } from './find-rule-files.ts';
 import { listRuleFiles } from './listed-files.ts';
@@ -17,7 +18,7 @@ import { describeEmptied, reviewDeletions, type DeletionReview } from './sync-gu
 type Print = CommandContext['print'];
 type Owners = Pick<OwnerNames, 'ofFile' | 'prefixes' | 'isNamedByPath'>;
 
-interface ImportFlags extends ConfigSyncFlags {
+interface ImportFlags extends ConfigSyncFlags, SystemFlags {
   readonly dryRun?: boolean;
   readonly prune?: boolean;
   readonly yes?: boolean;
@@ -27,7 +28,6 @@ interface ImportFlags extends ConfigSyncFlags {
 interface SyncFlags extends ImportFlags {
   /** Whether a missing file without wildcards is skipped instead of failing the sync. */
   readonly skipsMissing?: boolean;
-  readonly keepMissing?: boolean;
   readonly deleteMissing?: boolean;
 }
 
@@ -116,7 +116,7 @@ export async function syncRules(path: string, flags: SyncFlags, print: Print): P
     isNamedByPath: false,
   };
   const listed = await listRuleFiles(config);
-  const { skipsMissing = false, keepMissing, deleteMissing = false } = flags;
+  const { skipsMissing = false, deleteMissing = false } = flags;
   const files = skipsMissing || deleteMissing ? listed.files.filter(existsSync) : listed.files;
   const result = await readValidFiles(files, print, '; nothing was imported');
   const rules = result.rules.map((rule) => {
@@ -127,12 +127,9 @@ export async function syncRules(path: string, flags: SyncFlags, print: Print): P
     const losing = owners
       .filter((owner) => owner.startsWith(prefix))
       .map((owner) => resolve(dirname(path), owner.slice(prefix.length)));
-    const { kept, warnings } = reviewDeletions(
-      losing,
-      config,
-      { ...listed, files },
-      { path, keepMissing, deleteMissing },
-    );
+    const filesWithRules = new Set(rules.map(({ file }) => file));
+    const source = { ...listed, files, filesWithRules, path, config };
+    const { kept, warnings } = reviewDeletions(losing, source, deleteMissing);
     return { kept: kept.map(toOwner), warnings };
   };
   const yes = flags.yes ?? deleteMissing;
@@ -169,6 +166,7 @@ async function storeRules(
   const pruned = prune ? plan.removed.filter((key) => !isGuarded(key)) : [];
   const kept = prune ? [] : plan.removed;
   const doubts = listEmptied(plan, pruned, fileOf).map(describeEmptied);
+  if (pruned.length > 0) printSystem(flags);
   if (!dryRun && doubts.length > 0)
     await warnBeforeDeletion(doubts, `Delete ${plural(pruned.length, 'rule')}?`, flags);
   if (!dryRun)

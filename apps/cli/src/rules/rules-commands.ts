@@ -41,7 +41,7 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
     "store the rules of a prometheus.yml's rule_files, and delete those that it no longer has",
   )
     .option('-y, --yes', 'delete all rules of a file without confirmation')
-    .option('--keep-missing', 'keep the rules of an empty file, and of a pattern that matches no file')
+    .option('--keep-missing', 'the default: keep the rules of empty and missing files')
     .addOption(
       new Option(
         '--delete-missing',

@@ -1,7 +1,6 @@
 /** Decides whether a file lost its rules by accident: through a typo, a truncation or an unmounted volume. */
-import { existsSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { quoteShell } from '@ringwatch/kernel/text';
+import { existsSync, readFileSync } from 'node:fs';
+import { decodeText, quoteShell } from '@ringwatch/kernel/text';
 import { formatFinding, matchesPattern, type PrometheusConfig } from '@ringwatch/scrape/prometheus';
 import type { ListedFiles } from './listed-files.ts';
 
@@ -11,68 +10,53 @@ export interface DeletionReview {
   readonly warnings: readonly string[];
 }
 
-export interface MissingPolicy {
+export interface SyncSource extends ListedFiles {
   /** The path of the prometheus.yml. */
   readonly path: string;
-  /** Keeps rules also where their deletion may be intended. */
-  readonly keepMissing?: boolean | undefined;
-  /** Deletes rules also where an accident is likely. */
-  readonly deleteMissing?: boolean | undefined;
+  readonly config: PrometheusConfig;
+  /** The listed files that have a rule. */
+  readonly filesWithRules: ReadonlySet<string>;
 }
+
+/** An empty list outside a comment, as in `groups: []`. A truncation cannot produce one. */
+const EMPTY_LIST = /^[^#\n]*\b(groups|rules|items)["']? *: *\[\s*\]/m;
 
 /** @param losing the absolute paths of the files whose stored rules a sync would delete. */
 export function reviewDeletions(
   losing: readonly string[],
-  config: PrometheusConfig,
-  { files, skipped }: ListedFiles,
-  { path, keepMissing = false, deleteMissing = false }: MissingPolicy,
+  source: SyncSource,
+  deleteMissing: boolean,
 ): DeletionReview {
-  const kept = skipped.map(({ file }) => file);
-  const warnings = skipped.map(formatFinding);
+  const kept = source.skipped.map(({ file }) => file);
+  const warnings = source.skipped.map(formatFinding);
   if (deleteMissing) return { kept, warnings };
-  const command = `run "ringwatch rules sync --delete-missing ${quoteShell(path)}"`;
-  const accident = files.length === 0 ? explainTotalLoss(losing, config) : undefined;
-  if (accident !== undefined) {
-    const remedy = `to delete them, write "rule_files: []", or ${command}`;
-    warnings.push(`all stored rules are kept, because ${accident}; ${remedy}`);
-    return { kept: losing, warnings };
-  }
+  const command = `run "ringwatch rules sync --delete-missing ${quoteShell(source.path)}"`;
   for (const file of losing) {
-    const doubt = explainMissing(file, config);
+    const doubt = findAccident(file, source);
     if (doubt === undefined) continue;
-    if (keepMissing) {
-      kept.push(file);
-      const remedy = `to delete them, ${doubt.remedy}, or ${command}`;
-      warnings.push(`the rules of ${file} are kept, because ${doubt.cause}; ${remedy}`);
-    } else {
-      const undo = 'to undo that, restore the file and sync again; --keep-missing keeps such rules';
-      warnings.push(`the sync deletes the rules of ${file}, because ${doubt.cause}; ${undo}`);
-    }
+    kept.push(file);
+    const remedy = `to delete them, ${doubt.remedy}, or ${command}`;
+    warnings.push(`the rules of ${file} are kept, because ${doubt.cause}; ${remedy}`);
   }
   return { kept, warnings };
 }
 
-/** Returns undefined if a configuration without rule files is plausible. */
-function explainTotalLoss(losing: readonly string[], config: PrometheusConfig): string | undefined {
-  const [first] = losing;
-  if (first === undefined) return undefined;
-  if (config.isEmpty) return 'the configuration file is empty';
-  const patterns = config.unmatchedRulePatterns;
-  const isLastFileDeleted = losing.length === 1 && !existsSync(first) && existsSync(dirname(first));
-  if (patterns.length === 0 || isLastFileDeleted) return undefined;
-  return `no file matches ${patterns.join(' or ')}`;
-}
-
-function explainMissing(
+function findAccident(
   file: string,
-  config: PrometheusConfig,
+  { config, files, filesWithRules }: SyncSource,
 ): { cause: string; remedy: string } | undefined {
-  const pattern = config.unmatchedRulePatterns.find((one) => matchesPattern(one, file));
-  if (pattern !== undefined)
-    return { cause: `no file matches ${pattern}`, remedy: 'remove that entry from rule_files' };
-  if (config.ruleFiles.includes(file) && statSync(file).size === 0)
-    return { cause: 'the file is empty', remedy: 'write "groups: []"' };
-  return undefined;
+  if (config.isEmpty) return { cause: 'the configuration file is empty', remedy: 'write "rule_files: []"' };
+  if (files.includes(file)) {
+    if (filesWithRules.has(file)) return undefined;
+    const isDeliberate = EMPTY_LIST.test(decodeText(readFileSync(file), { source: file }));
+    return isDeliberate ? undefined : { cause: 'the file has no rules', remedy: 'write "groups: []"' };
+  }
+  const unmatched = config.unmatchedRulePatterns;
+  // A mistyped pattern no longer matches the files that it was meant for.
+  const mayBeMistyped = files.length === 0 || existsSync(file);
+  const pattern = unmatched.find((one) => matchesPattern(one, file) || mayBeMistyped);
+  if (pattern === undefined) return undefined;
+  return { cause: `no file matches ${pattern}`, remedy: 'remove that entry from rule_files' };
 }
 
 /** Returns the warning that precedes the deletion of a file's last rules. */

@@ -1,4 +1,4 @@
-/** The CLI asks before a deletion only if a person can answer. The specs need util-linux's `script`. */
+/** On a terminal, a deletion needs the answer yes. The specs need util-linux's `script`. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { createFolder, Program } from '../program.suite.ts';
 import { appMain } from '../system.ts';
 
-const QUESTION = '[y/N]';
+const REMEDY = 'in a script, pass --yes';
 const CTRL_D = '\u0004';
 const COMMANDS = ['hosts delete web-1 --gateway', 'forget-host web-1 --broker'];
 
@@ -26,21 +26,21 @@ async function runOnTerminal(command: string, wrap = (line: string) => line) {
   return { terminal: new Program('script', args, createFolder(), env), counts };
 }
 
-test.each(COMMANDS)('"%s" proceeds without a question if the input is closed', async (command) => {
+test.each(COMMANDS)('"%s" deletes nothing if the input is closed', async (command) => {
   const { terminal, counts } = await runOnTerminal(command);
   terminal.child.stdin.end();
-  expect(await terminal.ended).toBe(0);
-  expect(terminal.stdout).not.toContain(QUESTION);
-  expect(counts.deletions).toBe(1);
+  expect(await terminal.ended).toBe(1);
+  expect(terminal.stdout).toContain(REMEDY);
+  expect(counts.deletions).toBe(0);
 });
 
-test('a command in a background process group proceeds without a question', async () => {
+test('a command in a background process group deletes nothing, and is not stopped', async () => {
   // `timeout` starts a process group, unless it replaces the shell.
   const inBackground = (line: string): string => `timeout --kill-after 1 60 ${line} || exit 1`;
   const { terminal, counts } = await runOnTerminal('hosts delete web-1 --gateway', inBackground);
-  expect(await terminal.ended).toBe(0);
-  expect(terminal.stdout).not.toContain(QUESTION);
-  expect(counts.deletions).toBe(1);
+  expect(await terminal.ended).toBe(1);
+  expect(terminal.stdout).toContain(REMEDY);
+  expect(counts.deletions).toBe(0);
 });
 
 test.each([
@@ -50,6 +50,7 @@ test.each([
 ])('the answer $key exits with $status', async ({ input, status, deletions }) => {
   const { terminal, counts } = await runOnTerminal('hosts delete web-1 --gateway');
   await terminal.waitFor(/\[y\/N\]/);
+  expect(terminal.stdout).toMatch(/^system: http:\/\/127.0.0.1:\d+, from --gateway/m);
   terminal.child.stdin.write(input);
   expect(await terminal.ended).toBe(status);
   expect(counts.deletions).toBe(deletions);

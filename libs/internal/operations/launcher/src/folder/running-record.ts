@@ -26,19 +26,28 @@ export interface RunningRecord {
 export async function writeRunningRecord(data: string, record: RunningRecord): Promise<void> {
   const path = join(data, FILE);
   const launcher = identifyProcess(process.pid);
-  await replaceFile(path, `${JSON.stringify({ format: FORMAT, launcher, ...record })}\n`);
+  const folder = identifyFolder(data);
+  await replaceFile(path, `${JSON.stringify({ format: FORMAT, launcher, folder, ...record })}\n`);
   process.once('exit', () => rmSync(path, { force: true }));
 }
 
-/** Returns undefined unless the system runs. Check {@link findDistrust} first. */
+/** Returns undefined unless a system runs on this very folder. Check {@link findDistrust} first. */
 export function readRunningRecord(data: string): RunningRecord | undefined {
   try {
     const text = readFileSync(join(data, FILE), 'utf8');
-    const record = JSON.parse(text) as RunningRecord & { format: unknown; launcher: string };
-    return record.format === FORMAT && isProcessAlive(record.launcher) ? record : undefined;
+    const record = JSON.parse(text) as RunningRecord & { format: unknown; launcher: string; folder?: string };
+    // A copy of the folder has the record of the original. An earlier launcher has recorded no folder.
+    const isCopy = record.folder !== undefined && record.folder !== identifyFolder(data);
+    return record.format === FORMAT && !isCopy && isProcessAlive(record.launcher) ? record : undefined;
   } catch {
     return undefined;
   }
+}
+
+/** The device and the inode are the same on every path to a folder, and differ for a copy. */
+function identifyFolder(path: string): string {
+  const { dev, ino } = statSync(path, { bigint: true });
+  return `${dev} ${ino}`;
 }
 
 /** Returns why the record could come from another user, who would then choose where commands are sent. */

@@ -14,8 +14,8 @@ import type { Content, Credentials, HttpResponse } from './http-request.ts';
 import { decodeText } from '@ringwatch/kernel/text';
 
 export interface GlobalFlags {
-  /** One address, or several separated by commas. */
-  readonly broker: string;
+  /** One address, or several separated by commas. Without a system, the error of a command that needs one. */
+  readonly broker: string | Failure;
   readonly certificates?: string;
   readonly tokenFile?: string;
 }
@@ -94,6 +94,7 @@ export class BrokerApi {
 
   /** @throws {Failure} for an invalid broker address or a missing token file. */
   static of({ broker, certificates, tokenFile }: GlobalFlags, flag = '--broker'): BrokerApi {
+    if (broker instanceof Failure) throw broker;
     const scheme = certificates === undefined ? 'http' : 'https';
     const urls = broker
       .trim()
