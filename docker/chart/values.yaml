@@ -86,7 +86,7 @@ receivers:
 
 broker:
   replicas: 3
-  # It holds the default limits: 32 GiB of history and twice the 1 GiB log.
+  # It holds about 32 GiB of history and rollups, the log, and a reserve.
   # Kubernetes rejects a later change of this value or of configSync.storage; see "Upgrade and uninstall" in the manual.
   storage: { size: 40Gi, className: '' }
   # A broker fits its caches and its series budget into the memory request. The rest of the limit is for running

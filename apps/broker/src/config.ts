@@ -147,8 +147,11 @@ export const brokerConfig = z.object({
     .number()
     .int()
     .min(16 * MIB)
-    .default(32 * 1024 * MIB)
-    .describe('Size limit of the embedded store in bytes; at the limit, the oldest history is dropped'),
+    .optional()
+    .meta({
+      description: 'Size limit of the embedded store in bytes; at the limit, the oldest history is dropped',
+      defaultText: 'the disk, less a reserve',
+    }),
   logBytesMax: z
     .number()
     .int()

@@ -172,7 +172,7 @@ export const statusAnswer = z
       description: 'The firing built-in alerts that fail `ringwatch health` only with --strict',
     }),
     effectiveRetentionMs: z.number().optional().meta({
-      description: 'The history retention, or the estimated part of it that fits --store-bytes-max',
+      description: 'The history retention, or the estimated part of it that fits the embedded store',
     }),
     capacity: z
       .array(z.object({ limit: z.enum(CAPACITY_LIMITS), used: z.number() }))

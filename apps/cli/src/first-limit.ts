@@ -8,7 +8,7 @@ export interface FirstLimit extends LimitUse {
 }
 
 const LIMITS: Readonly<Record<LimitUse['limit'], string>> = {
-  store: 'the size of the history (--store-bytes-max)',
+  store: 'the size of the history (the disk, or --store-bytes-max)',
   disk: 'the disk for the history and the hourly rollups (rollupRetentionMs)',
   log: 'the size of the log (--log-bytes-max)',
   head: 'the memory for recent samples (--query-head-bytes)',

@@ -204,8 +204,8 @@ function formatRetention({ settings, effectiveRetentionMs = Infinity }: Status):
     plural(Number((durationMs / DAY_MS).toPrecision(3)), 'day');
   const configured = formatDays(settings.historyRetentionMs);
   if (effectiveRetentionMs >= settings.historyRetentionMs) return `retention: ${configured}\n`;
-  const limit = '--store-bytes-max (RINGWATCH_STORE_BYTES_MAX)';
-  return `retention: about ${formatDays(effectiveRetentionMs)} of ${configured} fit ${limit}\n`;
+  const fitting = formatDays(effectiveRetentionMs);
+  return `retention: about ${fitting} of ${configured} fit the disk or --store-bytes-max\n`;
 }
 
 function formatStoreSwitch({ storeSwitch }: Status): string {

@@ -20,12 +20,8 @@ test('store plan names only the limits that a fleet exceeds', async () => {
   const flagsOf = async (...words: string[]) =>
     (await plan(...words)).broker.flags.filter((flag: string) => flag.startsWith('--'));
   expect(await flagsOf('100', '200', '1')).toEqual([]);
-  expect(await flagsOf('300', '200', '1')).toEqual(['--store-bytes-max', '--log-bytes-max']);
-  expect(await flagsOf('1000', '200', '1')).toEqual([
-    '--store-bytes-max',
-    '--log-bytes-max',
-    '--query-head-bytes',
-  ]);
+  expect(await flagsOf('300', '200', '1')).toEqual(['--log-bytes-max']);
+  expect(await flagsOf('1000', '200', '1')).toEqual(['--log-bytes-max', '--query-head-bytes']);
   expect(await plan('500', '500', '15', '--imported')).toMatchObject({ rawBytes: 0, broker: { flags: [] } });
 });
 

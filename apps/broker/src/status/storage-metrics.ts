@@ -78,7 +78,7 @@ export class StorageMetrics {
 
   /** @param clusters undefined if the broker has only the embedded store. */
   publish(
-    { dataDir, logBytesMax, storeBytesMax }: Pick<BrokerConfig, 'dataDir' | 'logBytesMax' | 'storeBytesMax'>,
+    { dataDir, logBytesMax }: Pick<BrokerConfig, 'dataDir' | 'logBytesMax'>,
     readStore: () => MetricsStore,
     clusters: StorageClusters | undefined,
   ): void {
@@ -95,11 +95,12 @@ export class StorageMetrics {
     if (clusters !== undefined) this.#publishRedis(clusters);
     const store = readStore();
     if (!(store instanceof EmbeddedStore)) return;
-    this.#gauge('ringwatch_store_limit_bytes', 'Size limit of the embedded store').set(storeBytesMax);
+    const limit = this.#gauge('ringwatch_store_limit_bytes', 'Size limit of the embedded store');
     const used = this.#gauge('ringwatch_store_bytes', 'Size of the history in the embedded store');
-    void samplePeriodically(this.context, async () =>
-      used.set(readStore() === store ? store.historyBytes : 0),
-    );
+    void samplePeriodically(this.context, async () => {
+      limit.set(store.parts.retention.bytesMax);
+      used.set(readStore() === store ? store.historyBytes : 0);
+    });
   }
 
   #publishRedis(clusters: StorageClusters): void {

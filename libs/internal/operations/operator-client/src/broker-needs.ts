@@ -14,7 +14,6 @@ const HEADROOM = 1.25;
 const USABLE_CORES = 2;
 const REPLICAS = 3;
 const DEFAULT_LIMITS = {
-  '--store-bytes-max': 32 * GIB,
   '--log-bytes-max': GIB,
   '--query-head-bytes': GIB,
 };
@@ -64,11 +63,10 @@ export function estimateBroker(fleet: Fleet): BrokerNeeds {
   const perSecond = (cost: { readonly report: number; readonly sample: number }): number =>
     (hosts / everySeconds) * cost.report + samplesPerSecond * cost.sample;
   const dayBytes = samplesPerSecond * DAY_SECONDS * historyBytes.sample + series * historyBytes.seriesDay;
-  const storeLimit = withHeadroom(historyDays * dayBytes);
+  const storeBytes = withHeadroom(historyDays * dayBytes);
   const logLimit = withHeadroom(LOG_SECONDS * perSecond(logBytes));
   const headBytes = series * HEAD.seriesBytes + samplesPerSecond * HEAD.seconds * HEAD.sampleBytes;
   const limits: typeof DEFAULT_LIMITS = {
-    '--store-bytes-max': storeLimit,
     '--log-bytes-max': logLimit,
     '--query-head-bytes': withHeadroom(headBytes),
   };
@@ -77,7 +75,7 @@ export function estimateBroker(fleet: Fleet): BrokerNeeds {
     cores: Number((BASE.cores + perSecond(cpuSeconds)).toPrecision(2)),
     memoryBytes: withHeadroom(BASE.memoryBytes + HEAD.overhead * headBytes + series * seriesBytes),
     diskBytes:
-      storeLimit + 2 * logLimit + Math.ceil(series * Math.max(rollupDays, historyDays) * rollupDayBytes),
+      storeBytes + 2 * logLimit + Math.ceil(series * Math.max(rollupDays, historyDays) * rollupDayBytes),
     flags: names.flatMap((name) => (limits[name] > DEFAULT_LIMITS[name] ? [name, String(limits[name])] : [])),
   };
 }

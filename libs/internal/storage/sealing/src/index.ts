@@ -9,3 +9,4 @@ export { RetentionEffects, type RetentionEffect } from './retention/retention-pr
 export { hasPendingDeletion } from './buckets/history-supply.ts';
 export { COPY_STAGES, HostCopy } from './move/host-copy.ts';
 export { buildTarget, type TargetMonitoring, type TargetParts } from './target/build-target.ts';
+export { measureDiskShare } from './jobs/disk-limit.ts';

@@ -25,7 +25,7 @@ import { ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { BlockTransfer } from './block-transfer.ts';
 import { EmbeddedWindows } from './embedded-windows.ts';
 import { JobThread, type JobRunner } from './jobs/job-thread.ts';
-import { Maintenance } from './jobs/maintenance.ts';
+import { Maintenance, type MaintenanceOptions } from './jobs/maintenance.ts';
 import { openCatalogues } from './open-catalogues.ts';
 import { SealedHistory } from './sealed-history.ts';
 import { BlockUploader } from './buckets/block-uploader.ts';
@@ -56,6 +56,8 @@ export interface SealedStoreOptions {
   readonly onCorrupt?: (detail: string) => void;
   /** Default: the free space of the disk, less a reserve for the log. */
   readonly spareBytes?: () => Promise<number>;
+  /** If set, the store's size limit follows the disk. */
+  readonly measureDisk?: MaintenanceOptions['measureDisk'];
   /** Lets tests inject faults. */
   readonly wrapBucket?: (bucket: Bucket, address: BucketAddress) => Bucket;
 }
@@ -102,6 +104,7 @@ export class SealedStore {
       logger: database.logger,
       runner,
       spareBytes: options.spareBytes ?? (() => spareBytesIn(database.folder)),
+      measureDisk: options.measureDisk,
       awaitsUpload: (block) => this.uploader.awaitsUpload(block),
       isAllowed: () => guards.isAllowed(),
       unflushedFrom: (partition) => guards.unflushedFrom(partition),
@@ -194,8 +197,8 @@ export class SealedStore {
     if (!this.isBucketFailing() || this.#retention.historyBytes <= bytesMax) return;
     const detail =
       `cannot write history: the store has reached its limit of ${bytesMax} bytes while a bucket is ` +
-      'failing; repair the bucket, raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX), or shorten the ' +
-      'retention and run ringwatch retention apply';
+      'failing; repair the bucket, enlarge the disk, raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX) ' +
+      'if it is set, or shorten the retention and run ringwatch retention apply';
     throw new Fault('resource_exhausted', detail);
   }
 

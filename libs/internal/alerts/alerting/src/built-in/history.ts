@@ -10,8 +10,8 @@ const EFFECTIVE_RETENTION = latest('ringwatch_retention_effective_seconds');
 const STORE_USED = `${latest('ringwatch_store_bytes')} / ${latest('ringwatch_store_limit_bytes')}`;
 const EVICTING = `${latest('ringwatch_store_evicting')} > 0`;
 const SIZE_REMEDY =
-  'Raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX), send fewer samples, or lower ' +
-  'historyRetentionMs to fit and run ringwatch retention apply.';
+  'Enlarge the disk, raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX) if it is set, ' +
+  'send fewer samples, or lower historyRetentionMs to fit and run ringwatch retention apply.';
 
 export const HISTORY: readonly Definition[] = [
   {

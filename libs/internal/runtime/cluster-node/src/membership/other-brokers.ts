@@ -151,6 +151,13 @@ export class OtherBrokers {
     return new Map(entries);
   }
 
+  /** The number of other members on this broker's host. */
+  get neighbours(): number {
+    const hostOf = ({ addresses }: MemberProfile): string => addresses.cluster.replace(/:\d+$/, '');
+    const own = hostOf(this.options.self.member);
+    return [...this.#others.values()].filter(({ profile }) => hostOf(profile) === own).length;
+  }
+
   /** The other brokers that have reported that they are cold. */
   get cold(): NodeId[] {
     return [...this.#others].flatMap(([node, { condition }]) => (condition?.isCold === true ? [node] : []));

@@ -25,7 +25,7 @@ import { corruptSnapshot, verifySnapshot, type Manifest } from './manifest.ts';
 export interface RestoreTarget {
   readonly dataDir: string;
   readonly logBytesMax: number;
-  readonly storeBytesMax: number;
+  readonly storeBytesMax?: number | undefined;
 }
 
 /** Opening a log or a store writes to its folder, so each part is opened in a copy. */
@@ -71,7 +71,7 @@ async function mergeParts(
   folder: string,
   { parts = [], lastIndexes }: Manifest,
   nodeId: NodeId,
-  { dataDir, logBytesMax, storeBytesMax }: RestoreTarget,
+  { dataDir, logBytesMax, storeBytesMax = Infinity }: RestoreTarget,
 ): Promise<void> {
   const scratch = join(dataDir, SCRATCH);
   const between = (name: string) => ({ from: join(scratch, name), to: join(dataDir, name) });

@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { Semaphore } from '@ringwatch/kernel';
 import { adoptMarks, EmbeddedLifetimes, EmbeddedStore, WRITES_MAX } from '@ringwatch/metrics-store';
-import { SealedStore } from '@ringwatch/sealing';
+import { measureDiskShare, SealedStore } from '@ringwatch/sealing';
 import type { StoreDriver } from './store-driver.ts';
 
 export function embeddedDriver(folder: string): StoreDriver {
@@ -20,6 +20,7 @@ export function embeddedDriver(folder: string): StoreDriver {
         workerUrl: workerUrls.pack,
       });
       if (before !== undefined) adoptMarks(store, before, context.clusterId);
+      const measureDisk = () => measureDiskShare(folder, context.countBrokersOnDisk(), config.logBytesMax);
       const sealed = await SealedStore.open({
         store,
         partitionCount: context.partitions,
@@ -27,6 +28,7 @@ export function embeddedDriver(folder: string): StoreDriver {
         workerUrl: workerUrls.block,
         retentionMs: (hostId) => settings.historyRetentionMsOf(hostId),
         onCorrupt,
+        measureDisk: config.storeBytesMax === undefined ? measureDisk : undefined,
       });
       const slots = new Semaphore(WRITES_MAX);
       return {

@@ -56,7 +56,8 @@ export async function openStores(options: StorageOptions, guards: LogGuards): Pr
     backend?.sealed?.suspect(detail);
   });
   const onCorrupt = (detail: string): void => corruption.record(detail);
-  const context = { ...options, ...scope, clock, guards, onCorrupt };
+  const countBrokersOnDisk = (): number => 1 + others.neighbours;
+  const context = { ...options, ...scope, clock, guards, onCorrupt, countBrokersOnDisk };
   const { first, next, embeddedFault } = await openBackends(context, record, {
     isNewLog: membership.hasBootstrapped || options.legacyFolder !== undefined,
     hasEmbeddedPeer: others.hasEmbeddedPeer,

@@ -20,7 +20,7 @@ export interface StorageConfig extends Pick<
   readonly dataDir: string;
   readonly redisCodec: CodecName;
   readonly historyWindowSeconds: number;
-  readonly storeBytesMax: number;
+  readonly storeBytesMax?: number | undefined;
   readonly logBytesMax: number;
   readonly retainedMs: number;
   readonly trimDelayMs: number;

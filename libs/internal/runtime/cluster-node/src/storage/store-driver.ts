@@ -11,6 +11,8 @@ export interface StoreContext
   /** The clock by which data expires. */
   readonly clock: Clock;
   readonly guards: SealingGuards;
+  /** Includes this broker. */
+  readonly countBrokersOnDisk: () => number;
   readonly onCorrupt: (detail: string) => void;
 }
 

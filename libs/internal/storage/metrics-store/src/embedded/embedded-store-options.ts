@@ -11,7 +11,7 @@ export interface EmbeddedStoreOptions {
    * The size limit of packed reports and samples; beyond it, the oldest are dropped. The file is slightly
    * larger. Default: no limit.
    */
-  readonly bytesMax?: number;
+  readonly bytesMax?: number | undefined;
   /**
    * The URL of `@ringwatch/metrics-store/worker`, or of a module that imports it. If set, large writes are
    * packed in a worker thread. Default: packing runs in the event loop.

@@ -70,7 +70,8 @@ export async function importPieces(
 export function storeFullFault({ historyBytes }: RetentionState, bytesMax: number): Fault {
   const detail =
     `the embedded store has ${historyBytes} bytes, and a move may fill it up to ` +
-    `${bytesMax}; raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX), lower this broker's weight, or ` +
+    `${bytesMax}; enlarge the disk, raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX) if it is set, ` +
+    "lower this broker's weight, or " +
     'shorten the retention and run ringwatch retention apply';
   return new Fault('resource_exhausted', detail, { reason: 'store_full' });
 }

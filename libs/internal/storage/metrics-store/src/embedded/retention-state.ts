@@ -3,6 +3,7 @@ import type { EmbeddedDatabase } from './embedded-database.ts';
 import type { WindowTables } from './window-tables.ts';
 
 const KEPT_SINCE = 'kept since';
+const KEPT_BYTES = 'kept bytes';
 
 /** The history blocks beside a store. */
 export interface SealedTier {
@@ -32,7 +33,7 @@ export class RetentionState {
   constructor(
     private readonly database: Pick<EmbeddedDatabase, 'root'>,
     private readonly tables: Pick<WindowTables, 'chunks' | 'pages' | 'oldestWindow'>,
-    readonly bytesMax: number,
+    public bytesMax: number,
   ) {
     this.keptSince = Number(database.root.get(KEPT_SINCE) ?? Number.NEGATIVE_INFINITY);
   }
@@ -45,6 +46,15 @@ export class RetentionState {
   /** The start of the raw history in windows and in blocks, in Unix seconds; Infinity if there is none. */
   get oldestRaw(): number {
     return Math.min(this.tables.oldestWindow, this.sealed?.oldest ?? Infinity);
+  }
+
+  /** The size below which a limit that follows the disk never evicts. Set it inside a transaction. */
+  get keptBytes(): number | undefined {
+    return Number(this.database.root.get(KEPT_BYTES)) || undefined;
+  }
+
+  set keptBytes(bytes: number | undefined) {
+    this.database.root.putSync(KEPT_BYTES, String(bytes ?? 0));
   }
 
   /** Persists {@link keptSince}. Must run inside a transaction. */

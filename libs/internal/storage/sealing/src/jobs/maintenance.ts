@@ -31,6 +31,7 @@ import {
 import { hourStartMs } from '@ringwatch/samples';
 import type { EmbeddedWindows } from '../embedded-windows.ts';
 import { Compactor } from './compactor.ts';
+import { planDiskLimit, type DiskShare } from './disk-limit.ts';
 import type { JobRunner } from './job-thread.ts';
 import { MinuteBuilder } from './minute-builder.ts';
 import { Scrubber } from './scrubber.ts';
@@ -61,6 +62,8 @@ export interface MaintenanceOptions extends Omit<JobContext, 'run'> {
   readonly awaitsUpload: (block: LiveBlock) => Promise<boolean>;
   /** The disk space that blocks may use. */
   readonly spareBytes: () => Promise<number>;
+  /** If set, the store's size limit follows the disk. */
+  readonly measureDisk: (() => Promise<DiskShare>) | undefined;
 }
 
 export class Maintenance {
@@ -77,6 +80,8 @@ export class Maintenance {
   readonly #startedMs: number;
   #passedMs = -Infinity;
   #compactedMs: number;
+  /** The size of the history that no eviction undercuts. */
+  #historyBytesMin = 0;
   #canSeal = true;
   #hasLeftovers = true;
   #hasFreePages = true;
@@ -135,6 +140,7 @@ export class Maintenance {
       }
     };
     await attempt(() => this.#deleteLeftovers());
+    await attempt(() => this.#followDisk());
     const forgetExpiredWrites = history.expiredWrites.watch();
     const hasSealed = await attempt(() => this.#sealSettled());
     this.#canSeal = hasSealed !== undefined;
@@ -148,6 +154,8 @@ export class Maintenance {
       this.#compactor.expire((block) => this.#awaitsLog(block) || this.#retention.isPending(block)),
     );
     await attempt(() => this.#compactor.expireRollups(history.clock.nowMs()));
+    // A long pass has changed both the store and the free space.
+    await attempt(() => this.#followDisk());
     await attempt(() => this.#enforceLimit());
     await attempt(() => this.#retainBlocks('split'));
     await attempt(() => this.#scrubber.scrub());
@@ -169,9 +177,9 @@ export class Maintenance {
 
   /** Never rejects: the first pass repeats a failed check. */
   async checkAtStart(): Promise<void> {
-    await this.#windowScrubber.scrubAtStart().catch((error: unknown) => {
-      this.problem = toFault(error);
-    });
+    const checks = [this.#windowScrubber.scrubAtStart(), this.#followDisk()];
+    for (const check of await Promise.allSettled(checks))
+      if (check.status === 'rejected') this.problem = toFault(check.reason);
   }
 
   /** Makes the next pass verify the block that a description of corrupt data names, or else the windows. */
@@ -237,6 +245,21 @@ export class Maintenance {
       const hasChanged = await this.#retention[step](partition);
       if (hasChanged) history.replicaOf(partition)?.reader.revisions.adopted();
     }
+  }
+
+  async #followDisk(): Promise<void> {
+    const { measureDisk, history } = this.options;
+    if (measureDisk === undefined) return;
+    const disk = await measureDisk();
+    const { database, retention } = this.#parts;
+    const blocks = history.partitions.flatMap((partition) => history.blocksOf(partition));
+    const rollupBytes = totalBytes(blocks.filter(({ resolution }) => resolution === 'hourly'));
+    const size = { historyBytes: retention.historyBytes, rollupBytes, keptBytes: retention.keptBytes };
+    const { bytesMax, bytesMin, keptBytes } = planDiskLimit(disk, size, BLOCK_MAX.part);
+    retention.bytesMax = bytesMax;
+    this.#historyBytesMin = bytesMin;
+    if (keptBytes !== size.keptBytes)
+      await database.transactions.run(() => (retention.keptBytes = keptBytes));
   }
 
   async #deleteLeftovers(): Promise<void> {
@@ -316,7 +339,8 @@ export class Maintenance {
       const evictable = history.rawBlocks.filter(({ name }) => !names.has(name));
       if (await this.#evictMisdated(evictable)) continue;
       // The margin keeps a block from being rewritten for each new hour.
-      const eviction = planEviction(evictable, historyBytes - (1 - BLOCK_MAX.part) * bytesMax);
+      const leftBytes = Math.max(this.#historyBytesMin, (1 - BLOCK_MAX.part) * bytesMax);
+      const eviction = planEviction(evictable, historyBytes - leftBytes);
       if (eviction !== undefined)
         await this.#compactor.evict(eviction, (untilMs) => recordEviction(this.#parts, untilMs / 1_000));
       else if (!(await this.#sealEarly())) return store.makeRoom();

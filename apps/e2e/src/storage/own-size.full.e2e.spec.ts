@@ -1,0 +1,76 @@
+/** A store without a size flag on a small file system. */
+import { statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { measureSteadyStore } from '../ageing/store-usage.ts';
+import { WatchedBroker } from '../alerts/watched-broker.ts';
+import { SmallDisk } from '../durability/failing-disk.ts';
+import { scrape } from '../scrape.ts';
+import { SHORT_LOG } from './aged-cluster.ts';
+
+const WAIT = { timeout: 180_000, interval: 500 };
+const MIB = 2 ** 20;
+const FLAGS = [...SHORT_LOG, '--history-window-seconds=10'];
+const STEP_MS = 600_000;
+const START_MS = Date.now() - 23 * 3_600_000;
+
+/** Writes about 1 MiB for each step. */
+async function write(system: WatchedBroker, firstStep: number, steps: number) {
+  for (let step = firstStep; step < firstStep + steps; step++) {
+    const timesMs = Array.from({ length: 1_000 }, (_, i) => START_MS + step * STEP_MS + 500 * i);
+    const series = Array.from({ length: 130 }, (_, i) => ({
+      labels: { __name__: `m${i}`, instance: 'db-1' },
+      timesMs,
+      values: timesMs.map(Math.random),
+    }));
+    expect(await system.write(...series)).toBe(204);
+  }
+  await expect.poll(() => read(system), WAIT).toMatchObject({ unflushed: 0, backlog: 0 });
+  await measureSteadyStore(join(system.folder, 'broker'));
+}
+
+async function read({ broker }: WatchedBroker) {
+  const names = [
+    'history_block_bytes',
+    'store_evicting',
+    'store_write_errors_total',
+    'log_unflushed_entries',
+    'sealing_backlog_seconds',
+  ];
+  const values = await scrape(broker.http, ...names.map((name) => `ringwatch_${name}`));
+  const [bytes = 0, evicting, errors, unflushed, backlog] = values;
+  return { bytes, evicting, errors, unflushed, backlog };
+}
+
+// Only root can mount a disk.
+test.skipIf(process.getuid?.() !== 0)(
+  'a store grows, warns and keeps its size, and a program that fills its disk erases nothing',
+  { timeout: 900_000 },
+  async () => {
+    const system = new WatchedBroker();
+    const folder = join(system.folder, 'broker', 'store');
+    const disk = new SmallDisk(folder, 128);
+    try {
+      await system.start(...FLAGS);
+      for (let step = 0; step < 40; step += 10) await write(system, step, 10);
+      await expect.poll(() => system.warnings(), WAIT).toContain('RingwatchStoreFillingUp');
+      const grown = await read(system);
+      expect(grown).toMatchObject({ evicting: 0 });
+
+      disk.fill(MIB);
+      await system.start(...FLAGS);
+      await write(system, 40, 0);
+      expect(await read(system)).toMatchObject({ evicting: 0 });
+      disk.makeRoom();
+
+      for (let step = 40; step < 100; step += 10) await write(system, step, 10);
+      await expect.poll(() => read(system), WAIT).toMatchObject({ evicting: 1, errors: 0 });
+      expect((await read(system)).bytes).toBeGreaterThan(grown.bytes);
+      const { bavail, blocks } = statfsSync(folder);
+      expect(bavail / blocks).toBeGreaterThan(0.1);
+    } finally {
+      await system.close();
+      disk.unmount();
+    }
+  },
+);
