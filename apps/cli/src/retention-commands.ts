@@ -64,7 +64,8 @@ function describePreview({ rules, effects, usesDefault, hasRawReports }: Preview
 }
 
 function describeEffect({ outcome, data, hosts, startMs, endMs, bytes }: Effect): string {
-  const amount = data === 'history' ? `about ${formatBytes(bytes)}` : 'raw reports';
+  const amount = data === 'raw-reports' ? 'raw reports' : `about ${formatBytes(bytes)}`;
+  const subject = data === 'rollups' ? 'hourly rollups' : plural(hosts, 'host');
   const range = `from ${new Date(startMs).toISOString()} until ${new Date(endMs).toISOString()}`;
-  return `  ${OUTCOMES[outcome]}: ${amount} of ${plural(hosts, 'host')}, ${range}`;
+  return `  ${OUTCOMES[outcome]}: ${amount} of ${subject}, ${range}`;
 }

@@ -15,7 +15,7 @@ const rule = z.object({
 });
 const effect = z.object({
   rule: z.int().meta({ description: 'A position in `rules`' }),
-  data: z.enum(['history', 'raw-reports']),
+  data: z.enum(['history', 'raw-reports', 'rollups']),
   outcome: z.enum(['deleted', 'shortened', 'lengthened']),
   hosts: z.int(),
   startMs: z.number(),

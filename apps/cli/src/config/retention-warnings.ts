@@ -54,7 +54,9 @@ function listShortened(before: Documents, writes: readonly Write[]): string[] {
       const toMs = findRetention(after, id, field);
       const isRollups = field === 'rollupRetentionMs';
       if (toMs >= fromMs || (isRollups && id !== SETTINGS)) continue;
-      const effect = isRollups ? 'older rollups are deleted in an hour' : 'new data expires after that time';
+      const effect = isRollups
+        ? 'ringwatch retention apply deletes older rollups'
+        : 'new data expires after that time';
       const cause = readField(after, id, field) === undefined ? ', because it is no longer set' : '';
       const undo = `ringwatch config ${before.has(id) ? 'rollback' : 'delete'} ${id}`;
       warnings.push(

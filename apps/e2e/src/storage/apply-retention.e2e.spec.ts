@@ -17,13 +17,15 @@ const NOW_MS = Date.now();
 const BROKERS = IS_FULL ? 3 : 1;
 const LAST = BROKERS - 1;
 
+const DELETED = expect.objectContaining({ outcome: 'deleted' });
+
 afterAll(stopAll);
 
 async function cli(...words: string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [appMain('cli'), ...words])).stdout;
 }
 
-test('the command shortens the stored history of every broker', async () => {
+test('a longer retention applies by itself, and the command applies a shorter one', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-apply-retention-'));
   const own = (name: string) => ['--http-port', '0', '--data-dir', join(folder, name)];
   const sync = await ChildApp.start({
@@ -44,8 +46,9 @@ test('the command shortens the stored history of every broker', async () => {
   });
   const get = async (url: string) => (await fetch(url)).json();
   const preview = () => get(`${broker.http}/api/v1/retention/preview`);
-  const setDays = async (days: number) => {
-    const value = JSON.stringify({ historyRetentionMs: days * DAY_MS, limits: { pastMaxMs: 40 * DAY_MS } });
+  const setDays = async (days: number, more = {}) => {
+    const limits = { pastMaxMs: 40 * DAY_MS };
+    const value = JSON.stringify({ historyRetentionMs: days * DAY_MS, limits, ...more });
     await cli('config', 'put', 'brokers/settings', '--config-sync', sync.http, '--value', value);
     await expect.poll(preview, PATIENCE).toMatchObject({ rules: [{ historyMs: days * DAY_MS }] });
   };
@@ -68,6 +71,10 @@ test('the command shortens the stored history of every broker', async () => {
   await expect
     .poll(queryOld, PATIENCE)
     .toMatchObject({ data: { result: [{ values: [[expect.anything(), '1']] }] } });
+  await setDays(1);
+  await expect.poll(preview, PATIENCE).toMatchObject({ effects: expect.arrayContaining([DELETED]) });
+  await setDays(90);
+  await expect.poll(preview, PATIENCE).toMatchObject({ effects: [] });
   if (IS_FULL) await last.stop();
   await expect.poll(preview, PATIENCE).toHaveProperty('digest');
   const { digest } = await preview();
@@ -97,4 +104,11 @@ test('the command shortens the stored history of every broker', async () => {
   await expect
     .poll(queryOld, PATIENCE)
     .toMatchObject({ data: { result: [] }, warnings: [expect.stringContaining('kept for 1 day')] });
+
+  const rollups = hourly();
+  await setDays(1, { rollupRetentionMs: 10 * DAY_MS });
+  expect(await cli(...command, '--dry-run')).toMatch(/Deleted now: about .* of hourly rollups/);
+  expect(hourly()).toEqual(expect.arrayContaining(rollups));
+  await cli(...command, '--yes');
+  await expect.poll(hourly, PATIENCE).toEqual([]);
 }, 600_000);

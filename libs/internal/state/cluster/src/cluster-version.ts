@@ -24,6 +24,8 @@ export const SINCE_VERSION = {
   aliases: 8,
   /** The control state records the deliveries of notifications. */
   deliveries: 9,
+  /** A partition's log may have the retention entry `lengthen`. */
+  lengthening: 12,
 } as const;
 
 interface VersionState {

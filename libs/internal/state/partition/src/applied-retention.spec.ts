@@ -61,3 +61,20 @@ test.each([
   const [applied] = replay([APPLY, ...changes].map(encode)).appliedRetentions as [AppliedRetention];
   expect(findBounds(applied, rulesOf(inForceMs), 'a', 'historyMs')).toEqual({ minMs: 10, maxMs });
 });
+
+test('an automatic application shortens nothing, and does not replace one that it has not seen', () => {
+  const lengthen = (index: number, rollupMs?: number) =>
+    encode({ kind: 'lengthen', index, rules: rulesOf(20), rollupMs });
+  const confirmed = encode({ ...APPLY, rollupMs: 50 });
+  const latestOf = (...entries: Buffer[]) =>
+    restore(writeSnapshot(replay(entries))).appliedRetentions.at(-1) as AppliedRetention;
+  expect(findBounds(latestOf(lengthen(0)), rulesOf(5), 'a', 'historyMs')).toEqual({
+    minMs: 20,
+    maxMs: Infinity,
+  });
+  expect(latestOf(confirmed, lengthen(0))).toEqual(latestOf(confirmed));
+  expect(latestOf(lengthen(0, 30)).rollupMs).toBeUndefined();
+  expect(latestOf(confirmed, lengthen(1, 30)).rollupMs).toBe(50);
+  expect(latestOf(confirmed, lengthen(1, 70)).rollupMs).toBe(70);
+  expect(latestOf(confirmed, lengthen(1)).rollupMs).toBeUndefined();
+});

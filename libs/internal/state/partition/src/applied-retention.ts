@@ -4,6 +4,7 @@
  * 1. Stores converge on the latest application, for the data that is dated up to its `untilMs`.
  * 2. No store shortens a retention below one that has been in force since the application. So a store that
  *    applies it late, or again, spares the history that was restored under a longer retention.
+ * 3. An automatic application only lengthens, so it needs no preview.
  *
  * Tested by applied-retention.spec.ts, and with stores by libs/internal/storage/sealing/src/retention.
  */
@@ -29,11 +30,15 @@ export interface RetentionRequest {
   readonly id: string;
   readonly by: string;
   readonly rules: RetentionRules;
+  /** The retention of hourly rollups, if it is shorter than the stored one. */
+  readonly rollupMs?: number | undefined;
 }
 
 /** The body of the entry `retention`. `index` names the application, which must be the latest. */
 export type RetentionEntry =
   | ({ readonly kind: 'apply' } & RetentionRequest)
+  /** A longer retention has come into force. `index` is 0 if there is no application yet. */
+  | ({ readonly kind: 'lengthen'; readonly index: number } & Pick<RetentionRequest, 'rules' | 'rollupMs'>)
   /** Other rules have come into force. */
   | { readonly kind: 'changed'; readonly index: number; readonly rules: RetentionRules }
   /** The shared stores with this fingerprint have applied it. */
@@ -47,6 +52,7 @@ export interface AppliedRetention extends RetentionRequest {
   /** The shared folders at `index`. The preview has not shown a folder that is adopted later. */
   readonly folderIds: readonly string[];
   readonly laterRules: readonly RetentionRules[];
+  readonly isAutomatic?: true;
   /** `timeMs` is that of the first completion. */
   readonly done?: { readonly stores: string; readonly timeMs: number };
 }
@@ -82,12 +88,17 @@ export function applyRetentionEntry(
   const all = state.appliedRetentions;
   const latest = all.at(-1);
   const { timeMs } = state;
-  if (entry.kind === 'apply') {
-    const { id, by, rules } = entry;
-    if (all.some((known) => known.id === id)) return all;
+  const add = ({ id, by, rules, rollupMs }: RetentionRequest, isAutomatic: boolean): AppliedRetention[] => {
     const folderIds = state.catalogue.folders.map((folder) => folder.id);
     const added = { id, by, rules, index, timeMs, untilMs: findNewestMs(state), folderIds, laterRules: [] };
-    return [...all.slice(1 - APPLICATIONS_MAX), added];
+    const optional = { ...(rollupMs !== undefined && { rollupMs }), ...(isAutomatic && { isAutomatic }) };
+    return [...all.slice(1 - APPLICATIONS_MAX), { ...added, ...optional }];
+  };
+  if (entry.kind === 'apply') return all.some(({ id }) => id === entry.id) ? all : add(entry, false);
+  if (entry.kind === 'lengthen') {
+    if ((latest?.index ?? 0) !== entry.index) return all;
+    const rollupMs = latest?.rollupMs && entry.rollupMs && Math.max(latest.rollupMs, entry.rollupMs);
+    return add({ id: String(index), by: '', rules: entry.rules, rollupMs }, true);
   }
   if (latest?.index !== entry.index) return all;
   const change =
@@ -112,15 +123,15 @@ export function findRule(rules: RetentionRules, hostId: string): RetentionRule {
   return matching ?? (rules.at(-1) as RetentionRule);
 }
 
-/** Invariant 2. @param inForce the rules of this broker, which the log may not have yet. */
+/** Invariants 2 and 3. @param inForce the rules of this broker, which the log may not have yet. */
 export function findBounds(
-  { rules, laterRules }: AppliedRetention,
+  { rules, laterRules, isAutomatic }: AppliedRetention,
   inForce: RetentionRules,
   hostId: string,
   field: RetentionField,
 ): RetentionBounds {
   const minMs = findRule(rules, hostId)[field];
-  if (laterRules.length === LATER_RULES_MAX) return { minMs, maxMs: Infinity };
+  if (isAutomatic || laterRules.length === LATER_RULES_MAX) return { minMs, maxMs: Infinity };
   const laterMs = [inForce, ...laterRules].map((later) => findRule(later, hostId)[field]);
   return { minMs, maxMs: Math.max(minMs, ...laterMs) };
 }

@@ -76,6 +76,7 @@ export {
   type RetentionBounds,
   type RetentionEntry,
   type RetentionField,
+  type RetentionRequest,
   type RetentionRule,
   type RetentionRules,
 } from './applied-retention.ts';

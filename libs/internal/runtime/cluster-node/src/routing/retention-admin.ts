@@ -7,7 +7,7 @@ import {
   controlEntry,
   type RetentionEntry,
   type RetentionRule,
-  type RetentionRules,
+  type RetentionRequest,
 } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import { RetentionEffects, type RetentionApplier, type RetentionEffect } from '@ringwatch/sealing';
@@ -39,6 +39,8 @@ export interface RetentionPreview {
   readonly effects: RetentionEffect[];
 }
 
+type Retention = Pick<RetentionRequest, 'rules' | 'rollupMs'>;
+
 /** A preview reads the header of every window of a partition. */
 const PEER_TIMEOUT_MS = { preview: 300_000, apply: 15_000 };
 const CONCURRENT_PREVIEWS = 8;
@@ -52,9 +54,10 @@ export class RetentionAdmin {
   /** @throws {Fault} unless the settings are confirmed, and every partition's history can be read. */
   async preview(): Promise<RetentionPreview> {
     const { settings } = this.options;
-    const rules = await this.#confirmRules();
+    const confirmed = await this.#confirmRules();
+    const { rules } = confirmed;
     const usesDefault = settings.inForce.get('brokers', SETTINGS_KEY)?.historyRetentionMs === undefined;
-    const digest = digestRules(rules);
+    const digest = digestRules(confirmed);
     const requests = this.#forEachPartition({ digest, isPreview: true, id: '', by: '' });
     const replies = await Promise.all(requests.map((one) => this.#previews.run(() => this.#forward(one))));
     const effects = new RetentionEffects();
@@ -95,10 +98,11 @@ export class RetentionAdmin {
     const { partitions, applier, guardedClock } = this.options;
     if (digest === '') throw new Fault('invalid_argument', 'cannot apply a retention: the digest is empty');
     const { replica } = findLed(partitions, partition);
-    const rules = await this.#confirmRules(digest);
+    const { rules, rollupMs } = await this.#confirmRules(digest);
     checkRetentionDate(replica.nowMs, guardedClock.nowMs());
-    if (isPreview) return { json: JSON.stringify(await applier.preview(partition, replica, rules)) };
-    await proposeRetention(partitions, partition, { kind: 'apply', id, by, rules });
+    if (isPreview)
+      return { json: JSON.stringify(await applier.preview(partition, replica, rules, rollupMs)) };
+    await proposeRetention(partitions, partition, { kind: 'apply', id, by, rules, rollupMs });
     return { json: '[]' };
   }
 
@@ -123,12 +127,12 @@ export class RetentionAdmin {
     });
   }
 
-  async #confirmRules(digest?: string): Promise<RetentionRules> {
+  async #confirmRules(digest?: string): Promise<Retention> {
     const { control, settings } = this.options;
     await control.group.readIndex();
     checkRetentionSettings(settings.inForce);
-    const rules = settings.retentionRules;
-    if (digest === undefined || digest === digestRules(rules)) return rules;
+    const retention = { rules: settings.retentionRules, rollupMs: settings.shortRollupMs };
+    if (digest === undefined || digest === digestRules(retention)) return retention;
     const detail = 'cannot apply the retention: it has changed since the preview; preview it again';
     throw new Fault('failed_precondition', detail, { reason: 'retention_changed' });
   }
@@ -157,6 +161,8 @@ function notLeader(partition: number): Fault {
   });
 }
 
-function digestRules(rules: RetentionRules): string {
-  return createHash('sha256').update(JSON.stringify(rules)).digest('hex');
+function digestRules({ rules, rollupMs }: Retention): string {
+  return createHash('sha256')
+    .update(`${JSON.stringify(rules)}${rollupMs ?? ''}`)
+    .digest('hex');
 }

@@ -10,7 +10,7 @@ const UNCONFIRMED_MS_MAX = 600_000;
 
 /** @throws {Fault} if a default or an outdated document may stand in for the configured retention. */
 export function checkRetentionSettings(documents: SettingsDocuments): void {
-  const problem = findProblem(documents);
+  const problem = findSettingsProblem(documents);
   if (problem === undefined) return;
   throw new Fault('failed_precondition', `cannot apply the retention: ${problem}`, {
     reason: 'settings_unconfirmed',
@@ -26,7 +26,11 @@ export function checkRetentionDate(leaderMs: number, guardedMs: number): void {
   throw new Fault('failed_precondition', detail, { reason: 'date_unconfirmed' });
 }
 
-function findProblem({ reader, uncommitted, position }: SettingsDocuments): string | undefined {
+export function findSettingsProblem({
+  reader,
+  uncommitted,
+  position,
+}: SettingsDocuments): string | undefined {
   const { sources } = reader;
   const setsRetention = (id: string): boolean => RETENTION_FAMILIES.has(familyOfId(id));
   const unreadable = sources.flatMap(({ unreadableIds = [] }) => unreadableIds).filter(setsRetention);

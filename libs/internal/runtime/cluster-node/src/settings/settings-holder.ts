@@ -93,6 +93,11 @@ export class SettingsHolder {
     return this.#rollupRetentionMs;
   }
 
+  /** As {@link rollupRetentionMs}, but undefined if it is the retention that stored rollups state. */
+  get shortRollupMs(): number | undefined {
+    return this.#rollupRetentionMs < ROLLUP_RETENTION_MS ? this.#rollupRetentionMs : undefined;
+  }
+
   get haPairs(): BrokerSettings['haPairs'] {
     return this.#haPairs;
   }

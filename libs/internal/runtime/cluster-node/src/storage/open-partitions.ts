@@ -115,7 +115,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
     });
     const { storeSwitch, nextStore } = await openSwitch({ ...stores, raft, control, history }, options);
     const retention = await openRetentionHistory({ ...config, settings, clock: guardedClock, logger });
-    const rollups = await RollupRetention.open({ ...config, settings, clock: guardedClock, logger });
+    const rollups = await RollupRetention.open({ ...config, settings, logger });
     retention.rollupsSinceMs = (nowMs) => rollups.keptSinceMs(nowMs);
     blocks.deletableRollupsMs = (nowMs) => rollups.deletableUntilMs(nowMs);
     const host = await PartitionHost.open({
@@ -174,7 +174,10 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       redis: storeSwitch.report,
     }));
     history.start(partitions);
-    const applier = startRetentionApplier({ lifetimesOf, blocks, partitions, control }, options);
+    const applier = startRetentionApplier(
+      { lifetimesOf, blocks, partitions, control, retention, rollups },
+      options,
+    );
     const hasCaughtUp = (partition: number): boolean => guards.hasCaughtUp(partition);
     sealed?.start();
     shared.start(hasCaughtUp);

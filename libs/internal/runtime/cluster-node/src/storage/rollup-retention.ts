@@ -1,41 +1,36 @@
 /**
  * Applies the setting `rollupRetentionMs`. Stored rollups state 400 days, and the setting ends them earlier.
  *
- * 1. A broker deletes by a retention only after it has been in force for an hour, so a typo can be undone.
+ * 1. A broker deletes by a retention only once an operator has applied it to all of its partitions.
  * 2. The end of the deleted range is saved before the deletion. Queries report that range as a gap, also
  *    after the retention is raised again.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { toFault, type Logger } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { dayStartMs, ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { z } from 'zod';
 import type { SettingsHolder } from '../settings/settings-holder.ts';
 
 const FILE = 'rollup-retention.json';
-const GRACE_MS = 3_600_000;
 const saved = z.object({ version: z.literal(1), deletedUntilMs: z.number() });
 
 export interface RollupRetentionOptions {
   readonly dataDir: string;
-  readonly settings: Pick<SettingsHolder, 'rollupRetentionMs' | 'onChange'>;
-  /** The clock by which data expires. */
-  readonly clock: Clock;
+  readonly settings: Pick<SettingsHolder, 'rollupRetentionMs'>;
   readonly logger: Logger;
 }
 
 export class RollupRetention {
+  /** Returns the applied retention of each local partition. */
+  listApplied = (): readonly (number | undefined)[] => [];
   #deletedUntilMs = 0;
-  /** `sinceMs` is monotonic. */
-  #inForce = { retentionMs: ROLLUP_RETENTION_MS, sinceMs: 0 };
   #saving: Promise<void> | undefined;
   readonly #path: string;
 
   private constructor(private readonly options: RollupRetentionOptions) {
     this.#path = join(options.dataDir, FILE);
-    options.settings.onChange(() => this.#observe());
-    this.#observe();
   }
 
   /** An unreadable file is logged and not fatal. */
@@ -58,7 +53,6 @@ export class RollupRetention {
 
   /** Returns the time before which rollups may be deleted now. The clock may run ahead of `nowMs`. */
   async deletableUntilMs(nowMs: number): Promise<number> {
-    if (this.options.clock.monotonicMs() - this.#inForce.sinceMs < GRACE_MS) return 0;
     const untilMs = this.#expiredUntilMs(nowMs);
     if (untilMs > this.#deletedUntilMs) await (this.#saving ??= this.#save(untilMs));
     return Math.min(untilMs, this.#expiredUntilMs(nowMs), this.#deletedUntilMs);
@@ -75,15 +69,12 @@ export class RollupRetention {
   }
 
   #expiredUntilMs(nowMs: number): number {
-    const { retentionMs } = this.#inForce;
-    return retentionMs < ROLLUP_RETENTION_MS ? Math.max(0, dayStartMs(nowMs - retentionMs)) : 0;
-  }
-
-  #observe(): void {
-    const { settings, clock } = this.options;
-    const retentionMs = settings.rollupRetentionMs;
-    if (retentionMs !== this.#inForce.retentionMs)
-      this.#inForce = { retentionMs, sinceMs: clock.monotonicMs() };
+    const { rollupRetentionMs } = this.options.settings;
+    if (rollupRetentionMs >= ROLLUP_RETENTION_MS) return 0;
+    const applied = this.listApplied().map((appliedMs = ROLLUP_RETENTION_MS) => appliedMs);
+    const retentionMs = Math.max(rollupRetentionMs, ...applied);
+    const isShortened = applied.length > 0 && retentionMs < ROLLUP_RETENTION_MS;
+    return isShortened ? Math.max(0, dayStartMs(nowMs - retentionMs)) : 0;
   }
 
   #warn(error: unknown, message: string): void {

@@ -29,8 +29,9 @@ export function findFormerRetention(
   { clock, state, pastRetentionsOf = () => [] }: AcceptedRetentionOptions,
   acceptedMs: number,
 ): FormerRetention | undefined {
-  // An applied retention covers all earlier entries.
-  const sinceMs = Math.max(acceptedMs, state.appliedRetentions.at(-1)?.timeMs ?? 0);
+  // A retention that an operator has applied covers all earlier entries.
+  const confirmed = state.appliedRetentions.findLast(({ isAutomatic }) => !isAutomatic);
+  const sinceMs = Math.max(acceptedMs, confirmed?.timeMs ?? 0);
   const nowMs = clock.nowMs();
   // Only a wrong clock ends a period in the future.
   const findPeriod = (hostId: string): Period | undefined =>

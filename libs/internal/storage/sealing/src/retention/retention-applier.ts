@@ -39,6 +39,8 @@ export interface RetentionApplierOptions {
   readonly inForce: () => RetentionRules;
   /** Resolves once this broker has applied all committed settings. */
   readonly awaitSettings: () => Promise<unknown>;
+  /** Returns the entry that gives a led partition a longer retention, if that is due. */
+  readonly planLengthening?: (partition: number) => RetentionEntry | undefined;
   readonly propose: (partition: number, entry: RetentionEntry) => Promise<unknown>;
 }
 
@@ -66,16 +68,18 @@ export class RetentionApplier implements RetentionPolicies {
     partition: number,
     replica: RetentionReplica,
     rules: RetentionRules,
+    rollupMs?: number,
   ): Promise<RetentionEffect[]> {
     const { history, lifetimesOf } = this.options;
     const tiers = listTiers(replica);
     await Promise.all(tiers.map(async (tier) => replica.targets.flusherOf(tier)?.flushNow(FLUSH_MS_MAX)));
-    return previewRetention({ history, partition, replica, stores: tiers.map(lifetimesOf) }, rules);
+    return previewRetention({ history, partition, replica, stores: tiers.map(lifetimesOf) }, rules, rollupMs);
   }
 
   /** Changes of the rules have a loop of their own, because the work on windows may take long. */
   start(): void {
     void this.#repeat((partition) => this.logChangedRules(partition));
+    void this.#repeat((partition) => this.lengthen(partition));
     this.#running = this.#repeat((partition) => this.applyToWindows(partition));
   }
 
@@ -95,6 +99,15 @@ export class RetentionApplier implements RetentionPolicies {
     const policy = this.policyOf(partition);
     if (hasNewRules(policy))
       await propose(partition, { kind: 'changed', index: policy.applied.index, rules: policy.inForce });
+  }
+
+  /** As the leader, applies a longer retention without an operator. */
+  async lengthen(partition: number): Promise<void> {
+    const { replicaOf, planLengthening, awaitSettings, propose } = this.options;
+    if (!replicaOf(partition)?.isLeading || planLengthening?.(partition) === undefined) return;
+    await awaitSettings();
+    const entry = planLengthening(partition);
+    if (entry !== undefined) await propose(partition, entry);
   }
 
   /** @throws {Fault} if work remains. */
@@ -165,7 +178,7 @@ export class RetentionApplier implements RetentionPolicies {
     while (!signal.aborted) {
       let failure: object | undefined;
       for (const partition of partitions) {
-        if (signal.aborted || this.policyOf(partition) === undefined) continue;
+        if (signal.aborted) break;
         await work(partition).catch((error: unknown) => {
           if (toFault(error).code !== 'cancelled') failure = { partition, error: toFault(error).message };
         });
@@ -178,8 +191,9 @@ export class RetentionApplier implements RetentionPolicies {
 }
 
 function hasNewRules(policy: RetentionPolicy | undefined): policy is RetentionPolicy {
-  if (policy === undefined || policy.applied.laterRules.length === LATER_RULES_MAX) return false;
-  const { rules, laterRules } = policy.applied;
+  if (policy === undefined) return false;
+  const { rules, laterRules, isAutomatic } = policy.applied;
+  if (isAutomatic || laterRules.length === LATER_RULES_MAX) return false;
   return ![rules, ...laterRules].some((known) => isDeepStrictEqual(known, policy.inForce));
 }
 

@@ -12,9 +12,10 @@ const TOLERANCE_MS = { historyMs: 999, rawMs: 60_000 };
 export interface RetentionEffect {
   /** The position of the hosts' rule. */
   readonly rule: number;
-  readonly data: 'history' | 'raw-reports';
+  readonly data: 'history' | 'raw-reports' | 'rollups';
   /** `deleted` data expires at once, and `shortened` data earlier than it would have. */
   readonly outcome: 'deleted' | 'shortened' | 'lengthened';
+  /** 0 for rollups, whose retention is that of all hosts. */
   readonly hosts: number;
   readonly startMs: number;
   readonly endMs: number;
@@ -67,8 +68,9 @@ function formatKind({ rule, data, outcome }: Omit<RetentionEffect, 'hosts'>): st
 export async function previewRetention(
   sources: PreviewSources,
   rules: RetentionRules,
+  rollupMs = Infinity,
 ): Promise<RetentionEffect[]> {
-  const { history, replica } = sources;
+  const { history, partition, replica } = sources;
   const { nowMs } = replica;
   const effects = new RetentionEffects();
   const slices = new TimeSlices(history.clock);
@@ -87,6 +89,10 @@ export async function previewRetention(
       }
       await slices.pause();
     }
+    const deleted = { rule: rules.length - 1, data: 'rollups', outcome: 'deleted', hosts: 0 } as const;
+    for (const { resolution, startMs, endMs, bytes } of history.readableOf(partition))
+      if (resolution === 'hourly' && endMs <= nowMs - rollupMs)
+        effects.add({ ...deleted, startMs, endMs, bytes });
   } finally {
     release();
   }

@@ -90,7 +90,8 @@ export class RetentionHistory {
     const { backupMs, startedMs } = epoch.restore;
     const keptMs = epoch.rules.find((rule) => this.#matches(rule, hostId))?.keptMs ?? 0;
     const isShortenedAgain = replica.state.appliedRetentions.some(
-      ({ rules, timeMs }) => timeMs >= startedMs && findAppliedMs(rules, hostId) < keptMs,
+      ({ rules, timeMs, isAutomatic }) =>
+        !isAutomatic && timeMs >= startedMs && findAppliedMs(rules, hostId) < keptMs,
     );
     if (isShortenedAgain) return past;
     const atBackup = this.#storedAt(replica, hostId, backupMs);
@@ -106,12 +107,13 @@ export class RetentionHistory {
   /** Considers only the applications up to `asOfMs`. */
   #storedAt({ state, targets }: ReplicaView, hostId: string, asOfMs: number): PastRetention[] {
     let past = this.pastOf(hostId);
-    for (const { rules, timeMs, done } of past.length === 0 ? [] : state.appliedRetentions) {
+    for (const { rules, timeMs, done, isAutomatic } of past.length === 0 ? [] : state.appliedRetentions) {
       if (timeMs > asOfMs) break;
       const retentionMs = findAppliedMs(rules, hostId);
       // Redis expires a key until the key has its longer retention.
       const lengthenedMs = targets.isShared ? done?.timeMs : timeMs;
       past = past.map((period) => {
+        if (isAutomatic && retentionMs <= period.retentionMs) return period;
         const atMs = retentionMs > period.retentionMs ? lengthenedMs : timeMs;
         return atMs === undefined || period.sinceMs > timeMs
           ? period

@@ -18,7 +18,7 @@ export async function* readStatuses(request: StatusRequest, read: LocalRead): As
       lostUntil: flush.lostUntil,
       deletions: request.needsDeletions === true ? state.deletions : undefined,
       ...(request.needsDeletions === true && { seriesDeletions: state.seriesDeletions.records }),
-      ...(request.needsDeletions === true && { retentions: state.appliedRetentions.map(toAuditRecord) }),
+      ...(request.needsDeletions === true && { retentions: state.appliedRetentions.flatMap(toAuditRecord) }),
     });
   }
   const { metadataOf } = request;
@@ -26,9 +26,9 @@ export async function* readStatuses(request: StatusRequest, read: LocalRead): As
   yield { statuses, ...(metadata && { metadata }), gaps: read.gaps, stalenessMs: 0 };
 }
 
-function toAuditRecord({ id, by, timeMs, rules }: AppliedRetention): SeriesDeletionRecord {
+function toAuditRecord({ id, by, timeMs, rules, isAutomatic }: AppliedRetention): SeriesDeletionRecord[] {
   const description = rules.map(({ hosts, historyMs }) => `${hosts}: ${historyMs} ms`).join(', ');
-  return { id, by, timeMs, description };
+  return isAutomatic ? [] : [{ id, by, timeMs, description }];
 }
 
 async function distinctMetadata(name: string, { replicas, pause }: LocalRead): Promise<MetricMetadata[]> {
