@@ -46,13 +46,11 @@ interface RefusalReason {
   readonly detail: string;
 }
 
-const YEAR_MS = 365 * 86_400_000;
-const A_MILLION = 1_000_000;
-/** The most permissive broker settings, by the refusal reason that they prevent. */
-const SETTINGS: Readonly<Record<string, object>> = {
-  timestamp_too_old: { historyRetentionMs: YEAR_MS, limits: { pastMaxMs: YEAR_MS } },
-  new_hosts_quota: { limits: { newHostsPerHourMax: A_MILLION } },
-  new_schemas_quota: { limits: { newSchemasPerHostHourMax: A_MILLION } },
+/** The setting that prevents each refusal. */
+const SETTINGS: Readonly<Record<string, string>> = {
+  timestamp_too_old: 'limits.pastMaxMs=DURATION',
+  new_hosts_quota: 'limits.newHostsPerHourMax=COUNT',
+  new_schemas_quota: 'limits.newSchemasPerHostHourMax=COUNT',
 };
 
 /**
@@ -140,16 +138,8 @@ class Refusals {
       return;
     }
     this.#byReason.set(reason, { count, detail: line === undefined ? detail : `line ${line}: ${detail}` });
-    const settings = SETTINGS[reason];
-    if (settings !== undefined) this.#log(`${reason}: ${detail}. ${settingText(settings)}`);
+    if (!(reason in SETTINGS)) return;
+    const command = `ringwatch config set brokers/settings ${SETTINGS[reason]}`;
+    this.#log(`${reason}: ${detail}. Run "${command}", and repeat the import.`);
   }
-}
-
-function settingText(settings: object): string {
-  return [
-    'To accept these reports, raise the broker limits, at most to:',
-    '  curl -X PUT CONFIG_SYNC_URL/api/v1/config/brokers/settings \\',
-    `    -H 'content-type: application/json' -d '${JSON.stringify(settings)}'`,
-    'This replaces the whole document, so include any existing settings. Then repeat the import.',
-  ].join('\n');
 }
