@@ -242,8 +242,10 @@ export class BrokerStatus {
 
   /** With a full disk, a single broker rejects reports. In a cluster, another broker becomes the leader. */
   #logCheck(): Check {
-    if (!this.logSpace.isDiskFull) return { state: 'ok' };
-    return { state: 'degraded', detail: "the log's disk is full: this broker cannot append reports" };
+    const { isDiskFull, lacksFreeSpace } = this.logSpace;
+    if (!isDiskFull && !lacksFreeSpace) return { state: 'ok' };
+    const effect = isDiskFull ? 'cannot append reports' : 'will soon refuse reports; free some space';
+    return { state: 'degraded', detail: `the log's disk is full: this broker ${effect}` };
   }
 
   #storeCheck(): Check {

@@ -156,7 +156,7 @@ async function alarm(broker: ChildApp, load: Load, logBytesMax: number): Promise
     await within(ACKNOWLEDGED_WITHIN_MS, 'the next acknowledgements', load.more(REPORTS_PER_POLL));
     if (load.isOver) throw new Error('a broker closed a stream because another broker failed');
     const { checks } = (await (await fetch(`${broker.http}/readyz`)).json()) as { readonly checks: Checks };
-    if (checks['log']?.detail !== undefined) return checks['log'].detail;
+    if (checks['log']?.detail?.includes('cannot append')) return checks['log'].detail;
   }
   throw new Error(`the broker reported no full disk within ${reportsMax} reports`);
 }

@@ -43,7 +43,25 @@ async function read({ broker }: WatchedBroker) {
 }
 
 // Only root can mount a disk.
-test.skipIf(process.getuid?.() !== 0)(
+const rootTest = test.skipIf(process.getuid?.() !== 0);
+
+rootTest('health names a full disk while the log still has room', async () => {
+  const system = new WatchedBroker();
+  const disk = new SmallDisk(join(system.folder, 'broker'), 256);
+  try {
+    await system.start();
+    disk.fill(0);
+    const listProblems = async () => (await system.health()).problems.join();
+    await expect.poll(listProblems, WAIT).toContain('disk is full: this broker will soon refuse reports');
+    disk.makeRoom();
+    await expect.poll(listProblems, WAIT).not.toContain('disk is full');
+  } finally {
+    await system.close();
+    disk.unmount();
+  }
+});
+
+rootTest(
   'a store grows, warns and keeps its size, and a program that fills its disk erases nothing',
   { timeout: 900_000 },
   async () => {

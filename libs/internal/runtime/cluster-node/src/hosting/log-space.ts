@@ -7,11 +7,18 @@ export interface LogSpaceOptions {
   readonly raft: Pick<RaftThread, 'stats'>;
   readonly logBytesMax: number;
   readonly retainedMs: number;
+  /** Measures the free space of the data disk. */
+  readonly freeBytes?: () => Promise<number>;
 }
+
+/** Less than this holds neither a snapshot nor a flush. */
+const FREE_BYTES_MIN = 1024 * 1024;
 
 export class LogSpace {
   #logBytes = 0;
   #isDiskFull = false;
+  #freeBytes = Infinity;
+  #isMeasuring = false;
 
   constructor(
     private readonly partitions: Pick<ReplicaSet, 'replicas'>,
@@ -33,12 +40,18 @@ export class LogSpace {
     return this.#isDiskFull;
   }
 
+  /** True before {@link isDiskFull}, while the log still has preallocated room. */
+  get lacksFreeSpace(): boolean {
+    return this.#freeBytes < FREE_BYTES_MIN;
+  }
+
   /** Runs each replica's maintenance with its share of the limit, and samples the log again. */
   maintain(): void {
     const { replicas } = this.partitions;
     const sizes = replicas.map(({ flush }) => flush.retainedBytes);
     const shareBytes = retainedShare(this.#logBytes, this.options.logBytesMax, sizes);
     for (const replica of replicas) void replica.maintain(shareBytes);
+    void this.#measureFreeSpace();
     this.options.raft.stats().then(
       ({ wal, isDiskFull }) => {
         this.#logBytes = wal.sizeBytes;
@@ -46,5 +59,13 @@ export class LogSpace {
       },
       () => undefined, // A stalled disk is reported elsewhere.
     );
+  }
+
+  /** A stalled disk must not occupy more than one thread of the pool. */
+  async #measureFreeSpace(): Promise<void> {
+    if (this.#isMeasuring) return;
+    this.#isMeasuring = true;
+    this.#freeBytes = (await this.options.freeBytes?.().catch(() => undefined)) ?? Infinity;
+    this.#isMeasuring = false;
   }
 }

@@ -120,6 +120,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
     blocks.deletableRollupsMs = (nowMs) => rollups.deletableUntilMs(nowMs);
     const host = await PartitionHost.open({
       raft,
+      freeBytes: () => measureFreeBytes(config.dataDir),
       logBytesMax,
       cacheBytesMax: memory.logCacheBytes,
       seriesBudgetBytes: memory.seriesBytes,
@@ -302,7 +303,7 @@ function reconcile(
     links,
     progress,
     history,
-    freeBytes: () => statfs(config.dataDir).then(({ bavail, bsize }) => bavail * bsize),
+    freeBytes: () => measureFreeBytes(config.dataDir),
     // A migration reads the old history of all partitions from the store, so a drop would lose reports.
     mayDrop: () => !control.hasFailed && migration?.isFinished !== false,
     hasImported: () => migration?.isFinished === true,
@@ -312,4 +313,9 @@ function reconcile(
     clock,
     logger,
   });
+}
+
+async function measureFreeBytes(folder: string): Promise<number> {
+  const { bavail, bsize } = await statfs(folder);
+  return bavail * bsize;
 }
