@@ -1189,9 +1189,9 @@ groups:
         annotations:
           summary: The store of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} approaches
             its size limit, and will hold about {{ $value | humanizeDuration }}
-          description: At the limit, the store drops its oldest history. Raise --store-bytes-max
-            (RINGWATCH_STORE_BYTES_MAX), send fewer samples, or lower historyRetentionMs to fit and run
-            ringwatch retention apply.
+          description: At the limit, the store drops its oldest history. Enlarge the disk, raise --store-bytes-max
+            (RINGWATCH_STORE_BYTES_MAX) if it is set, send fewer samples, or lower historyRetentionMs to fit
+            and run ringwatch retention apply.
       - alert: RingwatchHistoryEvicted
         expr: last_over_time(ringwatch_retention_effective_seconds[1m]) and
           last_over_time(ringwatch_store_evicting[1m]) > 0
@@ -1200,8 +1200,9 @@ groups:
         annotations:
           summary: The store of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} is full, and
             keeps only about {{ $value | humanizeDuration }} of history
-          description: Older data remains only as hourly rollups. Raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX),
-            send fewer samples, or lower historyRetentionMs to fit and run ringwatch retention apply.
+          description: Older data remains only as hourly rollups. Enlarge the disk, raise --store-bytes-max
+            (RINGWATCH_STORE_BYTES_MAX) if it is set, send fewer samples, or lower historyRetentionMs to fit
+            and run ringwatch retention apply.
       - alert: RingwatchBackupOverdue
         expr: max by (job, destination) (last_over_time(ringwatch_backup_age_seconds[1m])) > 1.5 * max by (job,
           destination) (last_over_time(ringwatch_backup_interval_seconds[1m]))

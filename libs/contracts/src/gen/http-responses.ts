@@ -606,7 +606,7 @@ export interface BrokerResponses {
     readonly effects: ReadonlyArray<{
       /** A position in `rules` */
       readonly rule: number;
-      readonly data: "history" | "raw-reports";
+      readonly data: "history" | "raw-reports" | "rollups";
       readonly outcome: "deleted" | "shortened" | "lengthened";
       readonly hosts: number;
       readonly startMs: number;
@@ -696,7 +696,7 @@ export interface BrokerResponses {
     readonly problems?: ReadonlyArray<string>;
     /** The firing built-in alerts that fail `ringwatch health` only with --strict */
     readonly warnings?: ReadonlyArray<string>;
-    /** The history retention, or the estimated part of it that fits --store-bytes-max */
+    /** The history retention, or the estimated part of it that fits the embedded store */
     readonly effectiveRetentionMs?: number;
     /** The estimated part of each limit that the current load needs, the largest first */
     readonly capacity?: ReadonlyArray<{

@@ -62,7 +62,9 @@ test.each([1, 3, 7])('%i stores and their rollups use the disk, and keep its ale
   const lowest = disk.write(20_000, 0.1, 0.002);
   expect(lowest).toBeGreaterThan(0.14 * disk.size);
   expect(lowest).toBeLessThan(0.18 * disk.size);
-  for (const { history } of disk.stores) expect(history / disk.first.history).toBeCloseTo(1, 0.5);
+  // They differ by the phase of their evictions, and by the margin before a store grows again.
+  const sizes = disk.stores.map(({ history }) => history);
+  expect(Math.min(...sizes)).toBeGreaterThan((1 - PART) ** 2 * Math.max(...sizes));
 });
 
 test.each([10, 100, 300, 5_000])('a program that fills the disk after %i writes erases nothing', (steps) => {
