@@ -66,7 +66,7 @@ export function redisTlsSettings(port, folder) {
   });
 }
 
-/** True when the server on `port` answers PONG; a server that still loads its data answers LOADING. */
+/** True when the server on `port` answers PONG or NOAUTH. A server that still loads answers LOADING. */
 function answersPing(port) {
   return new Promise((resolve) => {
     const socket = connect({ port, host: '127.0.0.1', timeout: PROBE_TIMEOUT_MS });
@@ -75,7 +75,7 @@ function answersPing(port) {
       resolve(answer);
     };
     socket.on('connect', () => socket.write('PING\r\n'));
-    socket.on('data', (chunk) => done(String(chunk).startsWith('+PONG')));
+    socket.on('data', (chunk) => done(/^(\+PONG|-NOAUTH)/.test(String(chunk))));
     socket.on('timeout', () => done(false));
     socket.on('error', () => done(false));
   });

@@ -23,6 +23,13 @@ import type { StoreIdentity } from '../metrics-store.ts';
 /** Warn when a server uses this fraction of its `maxmemory`, because it will soon reject writes. */
 const FULLNESS_MAX = 0.9;
 export const WATERMARK_LIFETIME_MS = lifetimeMsOf('watermark', DEFAULT_RETENTION) as number;
+/**
+ * A script with two writes enters the append-only file as a transaction, as the data does. Some servers drop
+ * transactions when they load that file (valkey#3983), and the watermark must be lost with them.
+ */
+const KEEP_WATERMARK = `
+  redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])
+  redis.call('PEXPIRE', KEYS[1], ARGV[3])`;
 /** The minimum interval between watermark writes in a cluster, where each takes a command per copy. */
 const KEEP_EVERY_MS = 5_000;
 /** How long an identity is cached. */
@@ -108,10 +115,11 @@ export class RedisState {
     const keptAtMs = this.#keptAtMs.get(partition) ?? Number.NEGATIVE_INFINITY;
     if (keys.length > 1 && nowMs - keptAtMs < KEEP_EVERY_MS) return false;
     this.#keptAtMs.set(partition, nowMs);
-    const commands = keys.flatMap((key) => [
-      { key, name: 'hset', args: [key, logId, index] },
-      { key, name: 'pexpire', args: [key, WATERMARK_LIFETIME_MS] },
-    ]);
+    const commands = keys.map((key) => ({
+      key,
+      name: 'eval',
+      args: [KEEP_WATERMARK, 1, key, logId, index, WATERMARK_LIFETIME_MS],
+    }));
     void this.client.send(commands);
     return true;
   }
