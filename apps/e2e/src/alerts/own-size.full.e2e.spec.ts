@@ -3,10 +3,10 @@ import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { measureSteadyStore } from '../ageing/store-usage.ts';
-import { WatchedBroker } from '../alerts/watched-broker.ts';
+import { WatchedBroker } from './watched-broker.ts';
 import { SmallDisk } from '../durability/failing-disk.ts';
 import { scrape } from '../scrape.ts';
-import { SHORT_LOG } from './aged-cluster.ts';
+import { SHORT_LOG } from '../storage/aged-cluster.ts';
 
 const WAIT = { timeout: 180_000, interval: 500 };
 const MIB = 2 ** 20;
