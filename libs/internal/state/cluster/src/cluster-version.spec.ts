@@ -58,6 +58,14 @@ test('the hold of one member outlasts a restart without it, and ends with the ra
   expect(state.members.get('b1')?.holdsVersion).toBeUndefined();
 });
 
+test('every member adopts a hold, so that it does not depend on its first holder', async () => {
+  const { state, run } = openCluster(CLUSTER_VERSION_MIN);
+  await run('b2');
+  await run('b1', { holdsVersion: true });
+  for (const id of IDS) await run(id);
+  expect(IDS.map((id) => state.members.get(id)?.holdsVersion)).toEqual([true, true, true]);
+});
+
 test.each([6, 7, 8, 9, 10])('version %i migrates although two members never announce', async (version) => {
   const { state, run } = openCluster(version);
   await run('b1');

@@ -79,10 +79,10 @@ export function isRaiseDue({ clusterVersion, members }: VersionState): boolean {
 }
 
 /**
- * Returns whether a member should announce a hold. A recorded hold outlasts a restart without the flag,
- * because a raised version cannot be undone. It ends with the raise, so it never holds the next upgrade.
+ * Returns whether a member should announce a hold. Every member adopts a recorded hold, so that it outlasts
+ * a restart without the flag and the removal of a member. It ends with the raise, and holds no later upgrade.
  */
 export function keepsHold({ clusterVersion, members }: VersionState, member: MemberProfile): boolean {
   if (clusterVersion >= member.version) return false;
-  return member.holdsVersion ?? members.get(member.id)?.holdsVersion ?? false;
+  return member.holdsVersion === true || members.values().some(({ holdsVersion }) => holdsVersion);
 }

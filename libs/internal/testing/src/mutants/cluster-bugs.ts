@@ -232,7 +232,9 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     title: 'a restart without the flag ends a hold',
     why: 'A forgotten flag makes the rollback impossible.',
     expected: { violation: /the version rose despite a hold/, seed: 2 },
-    edits: [{ file: VERSION, find: '?? members.get(member.id)?.holdsVersion ', replace: '' }],
+    edits: [
+      { file: VERSION, find: 'members.values().some(({ holdsVersion }) => holdsVersion)', replace: 'false' },
+    ],
   },
   {
     id: 'M20',
