@@ -68,12 +68,10 @@ function chooseInputs(group: readonly LiveBlock[], bytesMax: number): LiveBlock[
   for (let from = 0; from + 1 < sorted.length; from++) {
     const run = sorted.slice(from, from + MERGE_MAX.inputs);
     const sumOf = (field: 'series' | 'rowsMax'): number => run.reduce((sum, block) => sum + block[field], 0);
-    while (
-      totalBytes(run) > bytesMax ||
-      sumOf('series') > MERGE_MAX.series ||
-      sumOf('rowsMax') > MERGE_MAX.rows
-    )
-      run.pop();
+    const isTooLarge = (): boolean =>
+      totalBytes(run) > bytesMax || sumOf('series') > MERGE_MAX.series || sumOf('rowsMax') > MERGE_MAX.rows;
+    // On a full disk the limit is negative, so that even an empty run exceeds it.
+    while (run.length > 1 && isTooLarge()) run.pop();
     run.sort((a, b) => a.bytes - b.bytes);
     while (run.length > 1 && !isWorthwhile(run.slice(-1), run.slice(0, -1))) run.pop();
     if (run.length > 1) return run;
