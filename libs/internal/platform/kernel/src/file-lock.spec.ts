@@ -45,6 +45,15 @@ test('another process can acquire the lock only after its owner released it or e
   acquireFileLock(path)();
 });
 
+test('a lock is held although its pid means nothing here, as for an owner in another container', () => {
+  const unlock = acquireFileLock(path);
+  writeFileSync(path, `${deadPid()} 1`);
+  expect(() => acquireFileLock(path)).toThrow(/is in use by process \d+ of another container/);
+  unlock();
+  acquireFileLock(path)();
+  expect(readdirSync(folder)).toEqual([]);
+});
+
 test.each([
   { title: 'a dead process', content: () => `${deadPid()} 1` },
   { title: 'an earlier process with the same pid', content: () => `${process.pid} 1` },

@@ -67,7 +67,7 @@ export async function migrationRefusal(folder: string): Promise<string | undefin
 
 /** @param detail the detail of the fault `store_locked`. */
 export function describeLockedFolder(folder: string, detail: string): string {
-  const holder = /process \d+$/.exec(detail)?.[0] ?? 'another process';
+  const holder = /process \d+[\w ]*$/.exec(detail)?.[0] ?? 'another process';
   return `${folder} is in use by ${holder}. Stop that process, or choose another folder with --data DIR.`;
 }
 
