@@ -15,11 +15,14 @@ import { withoutFolders } from './layout.ts';
 const VANISHED_PROBES_MAX = 8;
 
 /** Returns a `list` for one prefix that throws `permission_denied` when a key is hidden. */
-export function verifiedListing(kv: KvStore): Pick<KvStore, 'list'> {
+export function verifiedListing(
+  kv: KvStore,
+  defaults: { minTimeoutMs?: number } = {},
+): Pick<KvStore, 'list'> {
   let previous: readonly string[] = [];
   return {
     list: async (prefix, options) => {
-      const listing = withoutFolders(await kv.list(prefix, options));
+      const listing = withoutFolders(await kv.list(prefix, { ...defaults, ...options }));
       const probes = keysToProbe(listing, previous).filter((key) => key.startsWith(prefix));
       await Promise.all(probes.map((key) => checkReadable(kv, key, options?.signal)));
       previous = listing.entries.map(({ key }) => key);

@@ -15,7 +15,7 @@ import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import type { ConfigDocument } from './document.ts';
 import { DocumentTable, type Source } from './document-table.ts';
 import type { ConfigCopy } from './config-copy.ts';
-import { checkFamily, FAMILIES, valueOf, type Family, type FamilyValue } from './families.ts';
+import { checkFamily, FAMILIES, isCopied, valueOf, type Family, type FamilyValue } from './families.ts';
 import type { ReadMode } from './mode/read-mode.ts';
 import { ConsulFollower } from './read/consul-follower.ts';
 import { CopyFollower } from './read/copy-follower.ts';
@@ -37,7 +37,7 @@ export interface ConfigReaderOptions {
   readonly kv?: KvStore;
   /** The Redis copy. If absent, it is not followed. */
   readonly copy?: ConfigCopy;
-  /** The families to follow, except `dashboards`. Default: {@link FAMILIES}, without the query families. */
+  /** The families to follow. Default: {@link FAMILIES}, without the query families and the dashboards. */
   readonly families?: readonly Family[] | undefined;
   /** Follows the source of truth in `redis-first` too. Default false. */
   readonly alwaysDual?: boolean;
@@ -89,14 +89,13 @@ export class ConfigReader {
   /** @throws {Fault} `not_found` for an unknown family. */
   constructor(options: ConfigReaderOptions) {
     this.#options = options;
-    const requested = new Set((options.families ?? FAMILIES).map(checkFamily));
-    this.#families = [...requested].filter((family) => family !== 'dashboards');
+    this.#families = [...new Set((options.families ?? FAMILIES).map(checkFamily))];
     this.#clock = options.clock ?? systemClock;
     this.#logger = options.logger ?? silentLogger;
     this.#standbyWakeup = new Wakeup(this.#clock);
     this.#snapshots = new SnapshotKeeper(this.#clock, this.#logger);
     if (options.kv !== undefined) this.#states.set('authority', new SourceState('authority', this.#logger));
-    const copied = this.#families.filter((family) => family !== 'access');
+    const copied = this.#families.filter(isCopied);
     if (options.copy === undefined || copied.length === 0) return;
     const state = new SourceState('redis', this.#logger);
     this.#states.set('redis', state);
@@ -197,7 +196,7 @@ export class ConfigReader {
     const { random = systemRandom, alwaysDual = false } = this.#options;
     const onView = this.#viewListener('authority', state);
     const options = { kv, state, onView, onLoaded: () => this.#onLoaded(), clock: this.#clock, random };
-    const uncopied = this.#families.filter((family) => family === 'access');
+    const uncopied = this.#families.filter((family) => !isCopied(family));
     const standbyMs = (): number => {
       // A reader of `access` needs Consul in any case, so it does not wait for a first confirmation.
       const needsConsul = alwaysDual || (uncopied.length > 0 && this.mode === 'dual');

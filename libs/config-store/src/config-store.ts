@@ -5,7 +5,8 @@
  * Otherwise they are served from memory, with their source and age.
  * 2. A document that is unreadable in the source of truth (after a manual edit) is served in its last known
  * version, and is marked as such.
- * 3. Dashboards are not kept in memory, so their reads fail while the source of truth is unavailable.
+ * 3. Dashboards are followed only to detect and repair their loss. Their reads fail while the source of truth
+ * is unavailable, so that a gateway serves its copy as read-only.
  */
 import type { KvStore } from '@ringwatch/consul-client';
 import { Fault, silentLogger, type Clock, type Logger, type Random } from '@ringwatch/kernel';
@@ -24,7 +25,7 @@ import { purgeDashboards } from './dashboards/purge-dashboards.ts';
 import { idOf, type ConfigDocument } from './document.ts';
 import type { Source } from './document-table.ts';
 import { MemoryCopy, type ConfigCopy } from './config-copy.ts';
-import { checkFamily, checkKey, FOLLOWED_FAMILIES, type Family, type FamilyValue } from './families.ts';
+import { ALL_FAMILIES, checkFamily, checkKey, type Family, type FamilyValue } from './families.ts';
 import type { HistoryVersion } from './history/history.ts';
 import { ModeSwitch } from './mode/mode-switch.ts';
 import type { ApplyRequest, ApplyResult } from './plan/apply.ts';
@@ -104,7 +105,7 @@ export class ConfigStore {
       checkDashboard: options.checkDashboard,
       ...(copy === undefined ? {} : { copy }),
     });
-    this.#reader = new ConfigReader({ ...options, families: FOLLOWED_FAMILIES, alwaysDual: true });
+    this.#reader = new ConfigReader({ ...options, families: ALL_FAMILIES, alwaysDual: true });
     const seen = (): readonly ConfigDocument[] => this.#reader.documents;
     // Without a copy, the relay still detects a rollback by comparing with the reader's documents.
     this.#relay = new ConfigRelay({ ...options, copy: copy ?? new MemoryCopy(), seen });

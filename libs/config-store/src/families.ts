@@ -345,11 +345,10 @@ export function isQueryFamily(family: string): family is QueryFamily {
 /** Every family. A family comes after the families that it refers to. */
 export const ALL_FAMILIES = Object.keys(SCHEMAS) as readonly Family[];
 
-/** The families that a reader can follow. Dashboards are read on demand from the source of truth. */
-export const FOLLOWED_FAMILIES: readonly Family[] = ALL_FAMILIES.filter((family) => family !== 'dashboards');
-
 /** The families of ringwatch's own configuration, which a reader follows by default. */
-export const FAMILIES: readonly Family[] = FOLLOWED_FAMILIES.filter((family) => !isQueryFamily(family));
+export const FAMILIES: readonly Family[] = ALL_FAMILIES.filter(
+  (family) => family !== 'dashboards' && !isQueryFamily(family),
+);
 
 /** The members of {@link FAMILIES} in the Redis copy. Access rules are stored only in the source of truth. */
 export const COPIED_FAMILIES: readonly Family[] = FAMILIES.filter((family) => family !== 'access');

@@ -54,11 +54,13 @@ export async function refill(api: ConfigApi, flags: RefillFlags): Promise<Outcom
 }
 
 function listUnrecoverable(sources: readonly SavedSource[]): string[] {
-  const hasAccess = sources.some(({ documents }) => documents.some(({ family }) => family === 'access'));
+  const families = new Set(sources.flatMap(({ documents }) => documents.map(({ family }) => family)));
+  const dashboards =
+    'dashboards, if there were any: restore them with "ringwatch store restore --only dashboards"';
   return [
-    'dashboards: restore them with "ringwatch dashboards import" from an export, or from an earlier backup',
     'the earlier versions of documents, and their authors',
     'the read mode, which is now "dual" unless it was set again',
-    ...(hasAccess ? [] : ['access rules, if the configuration had any']),
+    ...(families.has('dashboards') ? [] : [dashboards]),
+    ...(families.has('access') ? [] : ['access rules, if the configuration had any']),
   ];
 }

@@ -99,6 +99,7 @@ test('an export after the loss of Consul has the surviving documents', async () 
   await expect(config('export', 'lost')).rejects.toThrow('ringwatch config refill');
   await config('export', 'lost', '--force');
   expect(readdirSync(join(root, 'lost', 'alert-rules'))).toEqual(RULES.map((key) => `${key}.json`));
+  expect(readdirSync(join(root, 'lost', 'dashboards'))).toEqual(['main.json']);
 });
 
 test('a restart does not fill the lost Consul from the embedded store', { tags: ['full'] }, async () => {
@@ -113,10 +114,11 @@ test('refill asks, honours tombstones, overwrites nothing and withholds the acce
   for (const source of ['config-sync', 'Redis copy', 'broker', 'gateway'])
     expect(preview).toMatch(new RegExp(`^${source}.* \\d+ +\\d+ s ago`, 'm'));
   expect(preview).toMatch(/^access\/rules .* needs --include access$/m);
-  expect(preview).toContain('dashboards: restore them');
+  expect(preview).toMatch(/^dashboards\/main /m);
   await expect(config('refill')).rejects.toThrow(/exit 64: .*--yes/);
   expect(await read('alert-rules/b')).toBeUndefined();
-  expect(await config('refill', '--yes', '--wait')).toContain('5 documents written, 1 unchanged, 1 skipped');
+  expect(await config('refill', '--yes', '--wait')).toContain('6 documents written, 1 unchanged, 1 skipped');
+  expect(await read('dashboards/main')).toMatchObject({ title: 'Main' });
   expect(await read('alert-rules/a')).toMatchObject({ expression: 'up == 1' });
   expect(await read('alert-rules/deleted')).toBeUndefined();
   expect(await read('access/rules')).toBeUndefined();

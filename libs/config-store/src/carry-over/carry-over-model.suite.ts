@@ -14,7 +14,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { ConfigWriter } from '../config-writer.ts';
 import { DocumentTable } from '../document-table.ts';
 import { idOf, type ConfigDocument } from '../document.ts';
-import { FOLLOWED_FAMILIES } from '../families.ts';
+import { ALL_FAMILIES } from '../families.ts';
 import { isAhead, nextEpoch } from '../relay/rollback.ts';
 import { SimulatedClock } from '../simulation/clock.suite.ts';
 import { SourceOfTruth } from '../source-of-truth.ts';
@@ -173,7 +173,7 @@ export class Installation {
     const writer = new ConfigWriter({ authority, clock: this.#clock });
     for (let count = this.#below(writeCount + 1); count > 0; count--) await this.#change(writer);
     const current = await this.#relay(store);
-    for (const family of FOLLOWED_FAMILIES)
+    for (const family of ALL_FAMILIES)
       this.#snapshot.update(
         family,
         current.filter((document) => document.family === family),
@@ -205,7 +205,7 @@ export class Installation {
 }
 
 function viewsOf(documents: readonly ConfigDocument[]): Parameters<typeof isAhead>[1] {
-  return FOLLOWED_FAMILIES.map((family) => ({
+  return ALL_FAMILIES.map((family) => ({
     family,
     documents: new Map(documents.filter((one) => one.family === family).map((one) => [one.key, one])),
     unreadable: new Map(),

@@ -7,9 +7,10 @@
 import { watchPrefix, type KvListing, type KvStore } from '@ringwatch/consul-client';
 import { sleep, type Clock, type Fault, type Random } from '@ringwatch/kernel';
 import { verifiedListing } from '../config-listing.ts';
+import { LARGE_LISTING } from '../dashboards/dashboard-quota.ts';
 import { decodeEpoch, decodeListing, META_KEY, type ConfigDocument } from '../document.ts';
 import { FAMILIES, isQueryFamily, type Family } from '../families.ts';
-import { CONFIG_PREFIX, headKeyOf, withoutFolders } from '../layout.ts';
+import { CONFIG_PREFIX, DASHBOARD_PREFIX, headKeyOf, withoutFolders } from '../layout.ts';
 import { listingBackoffMs, listingOptions } from './family-listing.ts';
 import { entryAt, FamilyMirror } from './family-mirror.ts';
 import type { ViewListener } from './family-view.ts';
@@ -17,6 +18,8 @@ import type { SourceState } from './source-state.ts';
 
 /** A query family is listed this often, to find manual edits that no relay has announced. */
 const RELIST_MS = 600_000;
+/** Each response of a watch has all documents, and the dashboards may have several MiB. */
+const DASHBOARD_WAIT_MS = 60_000;
 
 export interface ConsulFollowerOptions {
   readonly kv: KvStore;
@@ -44,7 +47,7 @@ export class ConsulFollower {
   async run(signal: AbortSignal): Promise<void> {
     if (this.families.length === 0) return;
     const shared = this.#followsOwn ? FAMILIES.map((family) => new FamilyMirror(family)) : [];
-    const separate = this.families.filter((family) => !this.#followsOwn || isQueryFamily(family));
+    const separate = this.families.filter((family) => !this.#followsOwn || !FAMILIES.includes(family));
     let watches: { epoch: number | undefined; end: AbortController; done: Promise<unknown> } | undefined;
     const onListing = (listing: KvListing): void => {
       const meta = entryAt(listing, META_KEY);
@@ -112,7 +115,7 @@ export class ConsulFollower {
     };
     const onFault = ({ code, detail }: Fault): void => {
       mirror.invalidate();
-      // A policy that predates the query families must keep working for ringwatch's own.
+      // A policy that omits an optional family must keep working for the others.
       if (code !== 'permission_denied' || !this.#followsOwn) return state.recordFault(family, detail);
       state.recordDenial(family, detail);
       this.#markRead(family);
@@ -130,7 +133,10 @@ export class ConsulFollower {
     const { kv, clock, random } = this.options;
     const deliver: typeof onListing = (listing) => (signal.aborted ? undefined : onListing(listing));
     const listener = { onListing: deliver, onUnchanged: deliver, onFault };
-    return watchPrefix(verifiedListing(kv), prefix, listener, { signal, clock, random });
+    const isLarge = prefix === DASHBOARD_PREFIX;
+    const store = verifiedListing(kv, isLarge ? LARGE_LISTING : {});
+    const wait = isLarge && { waitMs: DASHBOARD_WAIT_MS };
+    return watchPrefix(store, prefix, listener, { signal, clock, random, ...wait });
   }
 
   #markRead(family: Family): void {

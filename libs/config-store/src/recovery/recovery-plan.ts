@@ -11,7 +11,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { TOMBSTONE_KEPT_MS } from '../document-table.ts';
 import { idOf } from '../document.ts';
-import { isQueryFamily } from '../families.ts';
+import { FAMILIES } from '../families.ts';
 import { compareVersions, NO_VERSION, parseVersion, type ConfigVersion } from '../version.ts';
 import type { SavedDocument, SavedSource } from './saved-source.ts';
 
@@ -150,5 +150,5 @@ class Witness {
 
 /** ringwatch's own families share a watch, so a reader has all of them from one listing. */
 function watchOf(family: string): string {
-  return isQueryFamily(family) ? family : '';
+  return FAMILIES.some((own) => own === family) ? '' : family;
 }

@@ -8,7 +8,7 @@ import type { SourceRecord } from '../carry-over/source-record.ts';
 import type { ConfigCopy } from '../config-copy.ts';
 import type { ConfigReader } from '../config-reader.ts';
 import { decodeEpoch, META_KEY, type ConfigDocument } from '../document.ts';
-import { ALL_FAMILIES, FOLLOWED_FAMILIES, isCopied, type Family } from '../families.ts';
+import { ALL_FAMILIES, isCopied, type Family } from '../families.ts';
 import { whyUnreadable } from '../read/copy-view.ts';
 import { SourceOfTruth } from '../source-of-truth.ts';
 import { NO_VERSION } from '../version.ts';
@@ -54,8 +54,8 @@ export class RecoverySources {
   /** The source of truth is read last, so it has every write that the copies have. */
   async readForRefill(isVisible: FamilyFilter): Promise<RefillSources> {
     const copy = await this.#readCopy(isVisible);
-    const saved = describeSaved(this.#options.reader, isVisible, FOLLOWED_FAMILIES);
-    const current = await this.#readStored(FOLLOWED_FAMILIES.filter(isVisible));
+    const saved = describeSaved(this.#options.reader, isVisible, ALL_FAMILIES);
+    const current = await this.#readStored(ALL_FAMILIES.filter(isVisible));
     const meta = await this.#options.kv.get(META_KEY);
     return { stored: current, epoch: meta === undefined ? 0 : decodeEpoch(meta), saved, ...copy };
   }
@@ -90,7 +90,7 @@ export class RecoverySources {
   async #readCopy(isVisible: FamilyFilter): Promise<Pick<RefillSources, 'redis' | 'redisFault'>> {
     const { copy } = this.#options;
     if (copy === undefined) return {};
-    const families = FOLLOWED_FAMILIES.filter(isCopied).filter(isVisible);
+    const families = ALL_FAMILIES.filter(isCopied).filter(isVisible);
     try {
       const listings = await Promise.all(families.map((family) => copy.read(family)));
       const readable = listings.flat().filter((document) => whyUnreadable(document) === undefined);

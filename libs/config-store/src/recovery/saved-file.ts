@@ -2,7 +2,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
-import { FAMILIES, FOLLOWED_FAMILIES } from '../families.ts';
+import { ALL_FAMILIES, FAMILIES } from '../families.ts';
 import { readSnapshot } from '../snapshot-file.ts';
 import { toSavedSource, type SavedSource } from './saved-source.ts';
 
@@ -28,8 +28,8 @@ export async function findSnapshots(path: string): Promise<readonly string[]> {
 /** @throws {Fault} if the snapshot is unreadable. */
 export async function readSavedFile(path: string, nowMs: number): Promise<SavedSource> {
   const { documents = [], confirmedAtMs = -Infinity } = (await readSnapshot(path)) ?? {};
-  // Only config-sync follows the query families.
-  const families = FOLLOWED_FAMILIES.filter(
+  // Only config-sync follows the query families and the dashboards.
+  const families = ALL_FAMILIES.filter(
     (family) => FAMILIES.includes(family) || documents.some((document) => document.family === family),
   );
   return toSavedSource(documents, families, Math.max(0, nowMs - confirmedAtMs));

@@ -43,9 +43,9 @@ test.each(SEEDS)(
 );
 
 test('a run is reproducible, and includes every kind of event', { timeout: TIMEOUT_MS }, async () => {
-  const outcome = await simulate(2);
+  const outcome = await simulate(3);
   expect(outcome.violations).toEqual([]);
-  expect(await simulate(2)).toEqual(outcome);
+  expect(await simulate(3)).toEqual(outcome);
   expect(Object.entries(outcome.events).filter(([, count]) => count === 0)).toEqual([]);
 });
 
