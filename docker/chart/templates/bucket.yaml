@@ -9,7 +9,6 @@
 {{- range $field := list "prefix" "region" "addressing" }}
   {{- with get $s3 $field }}{{ $_ := set $bucket $field . }}{{ end }}
 {{- end }}
-{{- $route := dict "hosts" "*" "storageCluster" "main" "bucket" "history" -}}
 {{- $configSync := include "ringwatch.component" (list . "configSync") | fromJson -}}
 {{- $component := omit $configSync "envFrom" "initContainers" "topologySpreadConstraints" -}}
 {{- $labels := include "ringwatch.selector" (list . "bucket") -}}
@@ -25,10 +24,9 @@ spec:
         - -ec
         - |
           ringwatch config put buckets/history --value "$BUCKET" --config-sync "$CONFIG_SYNC"
-          ringwatch config put routes/all --value "$ROUTE" --config-sync "$CONFIG_SYNC"
+          ringwatch config set routes/all 'hosts=*' storageCluster=main bucket=history --config-sync "$CONFIG_SYNC"
       env:
         - { name: BUCKET, value: {{ toJson $bucket | quote }} }
-        - { name: ROUTE, value: {{ toJson $route | quote }} }
         - { name: CONFIG_SYNC, value: '{{ $prefix }}-config-sync:7201' }
         {{- include "ringwatch.operatorEnv" . | nindent 8 }}
       volumeMounts: {{- include "ringwatch.operatorMounts" . | nindent 8 }}
