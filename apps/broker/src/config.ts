@@ -156,15 +156,18 @@ export const brokerConfig = z.object({
     .number()
     .int()
     .min(16 * MIB)
-    .default(1024 * MIB)
-    .describe('Size limit of the log on disk, in bytes'),
+    .optional()
+    .meta({
+      description: 'Size limit of the log on disk, in bytes',
+      defaultText: 'up to 16 GiB, by the sizes of the disk and the memory',
+    }),
   memoryBytes: z
     .number()
     .int()
     .min(128 * MIB)
     .optional()
     .meta({
-      description: 'Memory that the broker plans for, in bytes; sets the budget of active series',
+      description: 'Memory that the broker plans for, in bytes; sizes its caches and budgets',
       defaultText: "the container's limit, or else the machine's memory",
     }),
   cacheBytesMax: z.number().int().min(MIB).optional().meta({

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
 import {
+  LogLimit,
   openPartitions,
   planMemory,
   type OpenedPartitions,
@@ -27,9 +28,16 @@ const BLOCK_WORKER = new URL('./block-worker.js', import.meta.url);
 
 interface OpenStorageOptions extends Pick<
   StorageOptions,
-  'membership' | 'settings' | 'legacyFolder' | 'clock' | 'clockGuard' | 'onBroken' | 'onRefused'
+  'membership' | 'logLimit' | 'settings' | 'legacyFolder' | 'clock' | 'clockGuard' | 'onBroken' | 'onRefused'
 > {
   readonly certificates: Certificates | undefined;
+}
+
+export function measureLogLimit({ dataDir, logBytesMax, memoryBytes }: BrokerConfig): Promise<LogLimit> {
+  return LogLimit.measure(dataDir, {
+    explicitBytes: logBytesMax,
+    memoryBytes: memoryBytes ?? readMemoryLimit(),
+  });
 }
 
 export async function openStorage(
@@ -44,7 +52,7 @@ export async function openStorage(
   const advertisedPort = parseHostPort(options.membership.member.addresses.raft)?.port ?? config.raftPort;
   const storage: StorageOptions = {
     ...options,
-    config,
+    config: { ...config, logBytesMax: options.logLimit.ceilingBytes },
     logger,
     name: processNameOf(config, certificates?.current.member.name),
     memory: planMemory({
@@ -72,7 +80,11 @@ export async function openStorage(
   lifecycle.on('stop-accepting', 'leaders', () => opened.host.handOver());
   service.readiness.watchProblem('history', () => opened.history.problem);
   service.readiness.watchProblem('buckets', () => opened.shared.problem?.detail);
-  storageMetrics.publish(config, () => opened.store, clusters);
+  storageMetrics.publish(
+    { dataDir: config.dataDir, logSpace: opened.logSpace },
+    () => opened.store,
+    clusters,
+  );
   publishLosses(opened.losses, metrics, sampling);
   publishBlocks(opened, metrics);
   publishRaft({ raft, control: control.group, partitions }, metrics, sampling);

@@ -72,7 +72,7 @@ import { hasOthers, type BrokerConfig } from './config.ts';
 import { useIngestBodyParsers } from './ingest/json-body.ts';
 import { useOtlpErrors } from './ingest/otlp-errors.ts';
 import { joinCluster } from './cluster/join-cluster.ts';
-import { openStorage } from './open-storage.ts';
+import { measureLogLimit, openStorage } from './open-storage.ts';
 import { withProgress } from './progress-log.ts';
 import { openSeriesAdmin } from './query/open-series-admin.ts';
 import { ReadPath } from './query/read-path.ts';
@@ -111,8 +111,11 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     service,
     httpsOf(config.https, certificates, { minVersion: config.httpsMinVersion }),
   );
+  const logLimit = await measureLogLimit(config);
+  const sizedConfig = { ...config, logBytesMax: logLimit.ceilingBytes };
   if (legacyFolder !== undefined) await legacyFolder.begin();
-  else if (restore !== undefined) await restoreSnapshot(restore, config, certificates?.current.member.name);
+  else if (restore !== undefined)
+    await restoreSnapshot(restore, sizedConfig, certificates?.current.member.name);
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
   const { reader, settings, configSync } = await followConfiguration(service, consul, certificates);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
@@ -125,7 +128,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const clockGuard = await openClockGuard(service, membership);
   if (hasOthers(config)) exitOnRollback(membership, onRefused);
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
-  const opened = await openStorage(service, { ...opening, clockGuard, onRefused });
+  const opened = await openStorage(service, { ...opening, logLimit, clockGuard, onRefused });
   const { partitions, routing, control, history, losses, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
   const { member, others, nodeId, before, clearFormerCluster } = membership;
@@ -161,7 +164,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     await clearFormerCluster();
   }
   await watchMigration(service, control, migration);
-  const backup = await openBackup(opening, opened);
+  const backup = await openBackup({ ...opening, config: sizedConfig }, opened);
   const clients = new Clients(service.access, new TrustedProxies(config.trustedProxies));
   const reporters = new Reporters(clients, certificates !== undefined);
   const findConfigSync = async () => directory?.findConfigSync(formatHostPort, configSync.finder.lastKnown);
@@ -278,8 +281,7 @@ function publishStatus(
   const status = new BrokerStatus(name, partitions, logSpace, opened, settings, readAlerts, {
     health,
     hostRetentionMs,
-    logBytesMax: config.logBytesMax,
-    head: { bytesMax: opened.memory.headBytes, usage: () => readPath.thread.headUsage },
+    head: { bytesMax: readPath.headLimit, usage: () => readPath.thread.headUsage },
     series: () => opened.host.seriesBudget.usage,
     diskNeed: watchDiskNeed({ dataDir: config.dataDir, stores: opened, settings, logSpace }),
     readDefaults: () => ({ nodeExporterAliases: hasAliases(), codec, ruleIntervalMs, ruleAlertsMax }),

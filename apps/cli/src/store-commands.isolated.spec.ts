@@ -14,15 +14,10 @@ test('store plan includes the rollups, whose size does not depend on the interva
   expect(stdout).toContain('about 5723 MiB for 400 days of hourly rollups');
 });
 
-test('store plan names only the limits that a fleet exceeds', async () => {
-  const plan = async (...words: string[]) =>
-    JSON.parse((await ringwatch('store', 'plan', ...words, '--json')).stdout);
-  const flagsOf = async (...words: string[]) =>
-    (await plan(...words)).broker.flags.filter((flag: string) => flag.startsWith('--'));
-  expect(await flagsOf('100', '200', '1')).toEqual([]);
-  expect(await flagsOf('300', '200', '1')).toEqual(['--log-bytes-max']);
-  expect(await flagsOf('1000', '200', '1')).toEqual(['--log-bytes-max', '--query-head-bytes']);
-  expect(await plan('500', '500', '15', '--imported')).toMatchObject({ rawBytes: 0, broker: { flags: [] } });
+test('store plan sizes the machine, and advises no flag', async () => {
+  const { stdout } = await ringwatch('store', 'plan', '1000', '200', '1');
+  expect(stdout).toContain('about 0.7 cores, 5.0 GiB of memory');
+  expect(stdout).not.toMatch(/--\w/);
 });
 
 test('store plan tells a terminal how many brokers a load above two cores needs', async () => {

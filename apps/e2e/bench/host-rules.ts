@@ -1,7 +1,7 @@
 /**
  * The evaluation time of the built-in rules about hosts, for a fleet whose agents report every second.
  *
- * 1. One broker with the flags of `store plan` receives ten minutes of reports, and then one every second.
+ * 1. One broker receives ten minutes of reports, and then one every second.
  * 2. A host has the series that the agent's collector reads from a recorded machine with five file systems,
  *    extended to eight cores and 15 programs. Its counters grow steadily.
  * 3. One host in ten has all the faults that steady values can show, and one in a hundred falls silent.
@@ -36,7 +36,7 @@ const CATCH_UP_SECONDS = 4;
 const BATCH_REPORTS = 500;
 const CORES = 8;
 const PROGRAMS = 15;
-const BROKER_FLAGS = ['--log-bytes-max=4GiB', '--query-head-bytes=3GiB', '--grpc-port=0', '--evaluate-rules'];
+const BROKER_FLAGS = ['--grpc-port=0', '--evaluate-rules'];
 const COUNTERS = ['ringwatch_rule_evaluations_missed_total', 'ringwatch_rule_evaluation_failures_total'];
 
 const { values: flags } = parseArgs({

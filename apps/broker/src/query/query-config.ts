@@ -35,7 +35,7 @@ export const queryConfig = z.object({
   queryChunkCacheBytes: cacheBytes(128 * MIB, 'chunks that were read from Redis'),
   queryHeadBytes: z.number().int().min(0).optional().meta({
     description: 'Size of the cache of recent samples and of the series index; 0 turns it off',
-    defaultText: '1073741824, or a quarter of --memory-bytes if that is less',
+    defaultText: 'the part of --memory-bytes that series and queries leave',
   }),
   queryPushDown: z
     .boolean()

@@ -2,6 +2,7 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { peerStream } from '@ringwatch/broker-client/internal';
 import {
+  headLimitOf,
   ServedPartitions,
   type CorruptionLog,
   type HistoryMover,
@@ -50,6 +51,7 @@ export interface ReadPathOptions {
   readonly corruption: CorruptionLog;
   readonly blocks?: SealedHistory | undefined;
   readonly memory: MemoryPlan;
+  readonly host: { readonly seriesBudget: { readonly usage: { readonly usedBytes: number } } };
   readonly hasAliases: () => boolean;
   readonly history: Pick<HistoryMover, 'historyBytes'>;
   readonly credentials: ChannelCredentials;
@@ -65,6 +67,7 @@ export class ReadPath {
   readonly feeds: Omit<SubscriptionSource, 'httpPort'>;
   readonly statuses: StatusCache;
   readonly thread: QueryThread;
+  readonly headLimit: () => number;
   readonly warmUp: WarmUp;
   readonly monitor: Monitor;
   readonly meter: QueryMeter;
@@ -76,6 +79,7 @@ export class ReadPath {
     const { config, logger, lifecycle, metrics } = process;
     const { directory, channels } = options.routing;
     this.clock = clock;
+    this.headLimit = () => headLimitOf(options.memory, options.host.seriesBudget.usage.usedBytes);
     this.partitionCount = partitions.count;
     const { queryChunkCacheBytes, queryResultCacheBytes: resultCacheBytes } = config;
     const chunkCache = queryChunkCacheBytes > 0 ? new ChunkCache(queryChunkCacheBytes, clock) : undefined;
@@ -135,6 +139,7 @@ export class ReadPath {
       limits,
       resultCacheBytes,
       headBytes: options.memory.headBytes,
+      headLimit: this.headLimit,
       headSources,
       holdBlocks: blocks && (() => blocks.hold()),
       onCorrupt: (detail: string) => options.corruption.record(detail),

@@ -27,7 +27,6 @@ const PACKED = packedTierOf(MAIN_CLUSTER);
 
 interface StatusOptions extends Pick<CapacitySources, 'head' | 'series' | 'diskNeed'> {
   readonly health: BrokerHealth;
-  readonly logBytesMax: number;
   readonly hostRetentionMs?: number | undefined;
   readonly readDefaults?: () => StatusAnswer['defaults'];
 }
@@ -54,7 +53,7 @@ export class BrokerStatus {
       ...options,
       clock: systemClock,
       storeNeed: () => this.#retention.neededFraction,
-      log: { bytesMax: options.logBytesMax, retainedMs: logSpace.retainedMs, bytesPerMs },
+      log: { bytesMax: () => logSpace.bytesMax, retainedMs: logSpace.retainedMs, bytesPerMs },
       busyMs: () => performance.eventLoopUtilization().active,
     });
   }

@@ -4,7 +4,6 @@ import { EmbeddedStore, type MetricsStore, type StorageClusters } from '@ringwat
 import type { ServerInfo } from '@ringwatch/redis-client';
 import type { Target } from '@ringwatch/replica';
 import { durationHistogram, publishConnection, type Metrics } from '@ringwatch/service';
-import type { BrokerConfig } from '../config.ts';
 import { samplePeriodically, type SamplingContext } from './sample-periodically.ts';
 
 type ProbeResults = Awaited<ReturnType<StorageClusters['readServers']>>;
@@ -78,11 +77,11 @@ export class StorageMetrics {
 
   /** @param clusters undefined if the broker has only the embedded store. */
   publish(
-    { dataDir, logBytesMax }: Pick<BrokerConfig, 'dataDir' | 'logBytesMax'>,
+    { dataDir, logSpace }: { readonly dataDir: string; readonly logSpace: { readonly bytesMax: number } },
     readStore: () => MetricsStore,
     clusters: StorageClusters | undefined,
   ): void {
-    this.#gauge('ringwatch_log_limit_bytes', 'Size limit of the log').set(logBytesMax);
+    this.metrics.gauge('ringwatch_log_limit_bytes', 'Size limit of the log', [], () => logSpace.bytesMax);
     const size = this.#gauge('ringwatch_disk_size_bytes', 'Size of the file system of the data directory');
     const available = this.#gauge('ringwatch_disk_available_bytes', 'Available space for the data directory');
     const free = this.#gauge('ringwatch_disk_free_bytes', 'Available space plus the reserve for root');

@@ -1,15 +1,13 @@
 /**
  * The capacity trial: simulated agents report to one broker over TLS for 25 minutes, and the broker restarts
- * once. It has the flags of `ringwatch store plan`, the built-in rules and a viewer of all hosts.
+ * once. It has no size flag, the built-in rules and a viewer of all hosts.
  */
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { LiveClient } from '@ringwatch/live-client';
 import { preferSpeed } from '@ringwatch/service';
 import { ChildApp } from '@ringwatch/testing';
@@ -19,7 +17,7 @@ import type { Scenario } from '../chaos/scenario.ts';
 import type { Trial } from '../chaos/trial.ts';
 import { clientCredentials, clientTlsOptions } from '../client-credentials.ts';
 import { anonymousMibOf, cpuSecondsOf } from '../process-usage.ts';
-import { appMain, ROOT } from '../system.ts';
+import { ROOT } from '../system.ts';
 import { until } from '../until.ts';
 import { BareStream } from './bare-stream.ts';
 import { countSamples } from './count-samples.ts';
@@ -113,13 +111,9 @@ class CapacityRun {
   }
 
   async #brokerFlags(): Promise<string[]> {
-    const words = ['store', 'plan', this.#hosts, AGENT.series.length, AGENT.intervalMs / 1_000, '--json'];
-    const { stdout } = await promisify(execFile)(process.execPath, [appMain('cli'), ...words.map(String)]);
-    const planned = (JSON.parse(stdout) as { broker: { flags: string[] } }).broker.flags;
-    this.#trial.say(`${this.#hosts} agents, with the flags: ${planned.join(' ') || 'none'}`);
     const ports = ['--http-port', '0', '--grpc-port', String(await freePort())];
     const receiver = ['--webhook-url', await this.#receivePages()];
-    return [...ports, ...receiver, ...planned, ...(await certificateFlags('broker', 'alone'))];
+    return [...ports, ...receiver, ...(await certificateFlags('broker', 'alone'))];
   }
 
   #start(app: string, flags: readonly string[]): Promise<ChildApp> {

@@ -27,7 +27,10 @@ export interface GroupOptions {
   readonly applyingBytesMax?: number;
   /** Maximum bytes of uncommitted entry data. Default 64 MiB. */
   readonly uncommittedBytesMax?: number;
-  /** Bytes of applied entries between snapshots. The first snapshot may come sooner. Default 64 MiB. */
+  /**
+   * Bytes of applied entries between snapshots. The first snapshot may come sooner, and the interval grows
+   * while the application holds many intervals of the log. Default 64 MiB.
+   */
   readonly snapshotEveryBytes?: number;
   /**
    * Number of entries before a snapshot's index that are retained for lagging followers. A full log retains

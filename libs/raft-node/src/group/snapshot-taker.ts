@@ -36,6 +36,8 @@ export interface TakerContext {
 
 /** Maximum number of snapshots waiting to take effect. No further snapshot is taken at this limit. */
 const WAITING_MAX = 16;
+/** Beyond this many waiting snapshots, their interval grows, so that they span a long held part evenly. */
+const WAITING_USUAL = 4;
 
 /** A failed snapshot is retried after this many ticks. An idle group would otherwise never retry it. */
 const RETRY_TICKS = 1_000;
@@ -133,7 +135,7 @@ export class SnapshotTaker {
       this.#wanted = false;
       this.#taking = true;
       this.#bytesSince = 0;
-      this.#dueBytes = settings.snapshotEveryBytes;
+      this.#dueBytes = settings.snapshotEveryBytes * Math.max(1, this.#waiting.length / WAITING_USUAL);
       applies.snapshot((source) => this.#write(source));
     }
     snapshots.turn();

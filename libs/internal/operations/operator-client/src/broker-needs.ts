@@ -13,10 +13,8 @@ const HEADROOM = 1.25;
 /** The main thread does more than half of a broker's work. */
 const USABLE_CORES = 2;
 const REPLICAS = 3;
-const DEFAULT_LIMITS = {
-  '--log-bytes-max': GIB,
-  '--query-head-bytes': GIB,
-};
+/** The part of a broker's memory that is left for its queries. */
+const QUERY_FRACTION = 1 / 4;
 
 /** The costs of one report or scrape, of one sample, and of one series. */
 const COSTS = {
@@ -51,8 +49,6 @@ export interface BrokerNeeds {
   readonly cores: number;
   readonly memoryBytes: number;
   readonly diskBytes: number;
-  /** The arguments that raise the limits whose defaults are too small. */
-  readonly flags: readonly string[];
 }
 
 export function estimateBroker(fleet: Fleet): BrokerNeeds {
@@ -66,17 +62,12 @@ export function estimateBroker(fleet: Fleet): BrokerNeeds {
   const storeBytes = withHeadroom(historyDays * dayBytes);
   const logLimit = withHeadroom(LOG_SECONDS * perSecond(logBytes));
   const headBytes = series * HEAD.seriesBytes + samplesPerSecond * HEAD.seconds * HEAD.sampleBytes;
-  const limits: typeof DEFAULT_LIMITS = {
-    '--log-bytes-max': logLimit,
-    '--query-head-bytes': withHeadroom(headBytes),
-  };
-  const names = Object.keys(limits) as (keyof typeof limits)[];
+  const heldBytes = BASE.memoryBytes + HEAD.overhead * headBytes + series * seriesBytes;
+  const keptBytes = storeBytes + Math.ceil(series * Math.max(rollupDays, historyDays) * rollupDayBytes);
   return {
     cores: Number((BASE.cores + perSecond(cpuSeconds)).toPrecision(2)),
-    memoryBytes: withHeadroom(BASE.memoryBytes + HEAD.overhead * headBytes + series * seriesBytes),
-    diskBytes:
-      storeBytes + 2 * logLimit + Math.ceil(series * Math.max(rollupDays, historyDays) * rollupDayBytes),
-    flags: names.flatMap((name) => (limits[name] > DEFAULT_LIMITS[name] ? [name, String(limits[name])] : [])),
+    memoryBytes: GIB * Math.ceil(heldBytes / (1 - QUERY_FRACTION) / GIB),
+    diskBytes: keptBytes + 2 * logLimit,
   };
 }
 
@@ -85,11 +76,10 @@ function withHeadroom(bytes: number): number {
   return GIB * Math.ceil((HEADROOM * bytes) / GIB);
 }
 
-export function formatBrokerNeeds({ cores, memoryBytes, diskBytes, flags }: BrokerNeeds): string {
+export function formatBrokerNeeds({ cores, memoryBytes, diskBytes }: BrokerNeeds): string {
   const disk = `${formatBytes(diskBytes)} of disk`;
   const sizes = `${formatBytes(memoryBytes)} of memory and, with the embedded store, ${disk}`;
-  const limits = flags.length === 0 ? 'the default limits suffice' : `broker flags: ${flags.join(' ')}`;
-  return `each of up to three brokers: about ${cores} cores, ${sizes}\n${limits}\n`;
+  return `each of up to three brokers: about ${cores} cores, ${sizes}\n`;
 }
 
 /** Returns a warning if three brokers cannot carry the load, whatever their machines. */

@@ -81,6 +81,7 @@ export class QueryServer {
         send: (command) => port.postMessage({ type: 'feed-command', command }),
         loadContext: () => this.#loadContext(pacer),
       });
+    this.head?.setLimit(settings.headLimitBytes ?? headBytes);
     this.#ruleGate = this.head && new RuleGate(this.head, clock);
     port.on('message', (message) => this.#receive(message));
   }
@@ -93,6 +94,8 @@ export class QueryServer {
         return this.#feed(this.head as Head, message.batch);
       case 'await-head':
         return void this.head?.loaded().then(() => this.port.postMessage({ type: 'head-loaded' }));
+      case 'head-limit':
+        return this.head?.setLimit(message.bytes);
       case 'cancel':
         return this.#running.get(message.query)?.abort(new Fault('cancelled', 'the query was cancelled'));
       case 'batch':

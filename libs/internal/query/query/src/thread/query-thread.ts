@@ -44,8 +44,10 @@ export interface QueryWorker extends ThreadPort<FromQueryThread, ToQueryThread> 
   terminate(): Promise<unknown>;
 }
 
-export interface QueryThreadOptions extends Omit<ThreadSettings, 'hasBlocks'> {
+export interface QueryThreadOptions extends Omit<ThreadSettings, 'hasBlocks' | 'headLimitBytes'> {
   readonly reader: PartitionReader;
+  /** The size to which the head may grow now. Default: `headBytes`. */
+  readonly headLimit?: () => number;
   /**
    * Keeps the files of the history blocks until the returned function is called. Undefined: there are none.
    */
@@ -71,8 +73,8 @@ export interface QueryThreadOptions extends Omit<ThreadSettings, 'hasBlocks'> {
 /** @param url a module that imports `@ringwatch/query/worker`. */
 export function workerAt(url: URL): QueryThreadOptions['spawn'] {
   return (workerData) => {
-    const { limits, resultCacheBytes = 0, headBytes = 0 } = workerData;
-    const heapBytes = limits.concurrencyMax * limits.memoryBytesMax + resultCacheBytes + headBytes;
+    const { limits, resultCacheBytes = 0, headLimitBytes = 0 } = workerData;
+    const heapBytes = limits.concurrencyMax * limits.memoryBytesMax + resultCacheBytes + headLimitBytes;
     const maxOldGenerationSizeMb = HEAP_BASE_MIB + Math.ceil(heapBytes / MIB);
     const resourceLimits = { maxOldGenerationSizeMb, maxYoungGenerationSizeMb: YOUNG_HEAP_MIB };
     return new Worker(url, { workerData, resourceLimits });
@@ -203,7 +205,8 @@ export class QueryThread {
     } = this.options;
     const headBytes = headSources === undefined ? 0 : (this.options.headBytes ?? 0);
     const hasBlocks = this.options.holdBlocks !== undefined;
-    const worker = spawn({ partitionCount, limits, resultCacheBytes, headBytes, hasBlocks });
+    const headLimitBytes = this.options.headLimit?.() ?? headBytes;
+    const worker = spawn({ partitionCount, limits, resultCacheBytes, headBytes, headLimitBytes, hasBlocks });
     const send = (batch: FeedBatch): void =>
       worker.postMessage({ type: 'feed', batch }, [batch.cells.buffer as ArrayBuffer]);
     const onFailed = (cause: unknown): void => this.#replace(thread, cause);
@@ -252,6 +255,8 @@ export class QueryThread {
         return thread.feed?.receive(message.command);
       case 'head-usage':
         this.headUsage = message.usage;
+        if (this.options.headLimit !== undefined)
+          thread.worker.postMessage({ type: 'head-limit', bytes: this.options.headLimit() });
         return;
       case 'head-loaded':
         return thread.onLoaded.shift()?.();

@@ -15,6 +15,8 @@ export interface ThreadSettings {
   readonly resultCacheBytes?: number;
   /** The size of the series index and the head. Default: 0, which turns them off. */
   readonly headBytes?: number;
+  /** The size to which they may grow until the first `head-limit`. Default: `headBytes`. */
+  readonly headLimitBytes?: number;
   /** Whether the broker's store has history blocks. Default: false. */
   readonly hasBlocks?: boolean;
 }
@@ -44,6 +46,7 @@ export type ToQueryThread =
     }
   | { readonly type: 'feed'; readonly batch: FeedBatch }
   | { readonly type: 'await-head' }
+  | { readonly type: 'head-limit'; readonly bytes: number }
   | { readonly type: 'cancel'; readonly query: number }
   /** The reply that is `done` closes the read, and may have its last batch. Each message wakes a thread. */
   | { readonly type: 'batch'; readonly read: number; readonly next: IteratorResult<unknown> }

@@ -8,8 +8,8 @@ function open(sources: Partial<CapacitySources> = {}) {
     clock,
     storeNeed: () => undefined,
     diskNeed: () => undefined,
-    log: { bytesMax: 1_000, retainedMs: 100, bytesPerMs: () => 1 },
-    head: { bytesMax: 1_000, usage: () => ({ bytes: 300, seconds: 7_800 }) },
+    log: { bytesMax: () => 1_000, retainedMs: 100, bytesPerMs: () => 1 },
+    head: { bytesMax: () => 1_000, usage: () => ({ bytes: 300, seconds: 7_800 }) },
     series: () => ({ usedBytes: 10, budgetBytes: 100 }),
     busyMs: () => 0,
     ...sources,
@@ -29,7 +29,7 @@ test('the most used limit is first, and a log may fill only half of its limit', 
 
 test('a shortened head exceeds its limit, and a disabled head has none', () => {
   const headOf = (bytesMax: number, bytes: number, seconds: number) =>
-    open({ head: { bytesMax, usage: () => ({ bytes, seconds }) } }).usedOf('head');
+    open({ head: { bytesMax: () => bytesMax, usage: () => ({ bytes, seconds }) } }).usedOf('head');
   expect([headOf(1_000, 900, 1_800), headOf(1_000, 0, 0), headOf(0, 0, 0)]).toEqual([4, 0, undefined]);
 });
 

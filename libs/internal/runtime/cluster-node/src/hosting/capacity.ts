@@ -16,9 +16,13 @@ export interface CapacitySources {
   readonly storeNeed: () => number | undefined;
   /** The same for its disk, which also holds the hourly rollups. */
   readonly diskNeed: () => number | undefined;
-  readonly log: { readonly bytesMax: number; readonly retainedMs: number; readonly bytesPerMs: () => number };
+  readonly log: {
+    readonly bytesMax: () => number;
+    readonly retainedMs: number;
+    readonly bytesPerMs: () => number;
+  };
   readonly head: {
-    readonly bytesMax: number;
+    readonly bytesMax: () => number;
     readonly usage: () => { readonly bytes: number; readonly seconds: number };
   };
   readonly series: () => { readonly usedBytes: number; readonly budgetBytes: number };
@@ -45,7 +49,7 @@ export class Capacity {
     const { usedBytes, budgetBytes } = series();
     const needs = {
       store: storeNeed(),
-      log: (log.bytesPerMs() * log.retainedMs) / (log.bytesMax * RETAINED_FRACTION),
+      log: (log.bytesPerMs() * log.retainedMs) / (log.bytesMax() * RETAINED_FRACTION),
       head: this.#readHead(),
       series: usedBytes / budgetBytes,
       cpu: this.#readCpu(),
@@ -58,7 +62,7 @@ export class Capacity {
   #readHead(): number {
     const { bytesMax, usage } = this.sources.head;
     const { bytes, seconds } = usage();
-    return seconds > 0 && seconds < HEAD_SECONDS ? HEAD_SECONDS / seconds : bytes / bytesMax;
+    return seconds > 0 && seconds < HEAD_SECONDS ? HEAD_SECONDS / seconds : bytes / bytesMax();
   }
 
   #readCpu(): number | undefined {

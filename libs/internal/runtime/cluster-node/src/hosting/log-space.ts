@@ -6,6 +6,8 @@ import type { ReplicaSet } from './replica-set.ts';
 export interface LogSpaceOptions {
   readonly raft: Pick<RaftThread, 'stats'>;
   readonly logBytesMax: number;
+  /** Returns the lower limit that other brokers impose. */
+  readonly clusterLogBytes?: () => number;
   readonly retainedMs: number;
   /** Measures the free space of the data disk. */
   readonly freeBytes?: () => Promise<number>;
@@ -30,6 +32,11 @@ export class LogSpace {
     return this.options.retainedMs;
   }
 
+  /** The limit that truncation and backpressure apply. */
+  get bytesMax(): number {
+    return this.options.clusterLogBytes?.() ?? this.options.logBytesMax;
+  }
+
   /** The size of the log on disk, sampled once per second. */
   get logBytes(): number {
     return this.#logBytes;
@@ -49,7 +56,7 @@ export class LogSpace {
   maintain(): void {
     const { replicas } = this.partitions;
     const sizes = replicas.map(({ flush }) => flush.retainedBytes);
-    const shareBytes = retainedShare(this.#logBytes, this.options.logBytesMax, sizes);
+    const shareBytes = retainedShare(this.#logBytes, this.options.logBytesMax, sizes, this.bytesMax);
     for (const replica of replicas) void replica.maintain(shareBytes);
     void this.#measureFreeSpace();
     this.options.raft.stats().then(

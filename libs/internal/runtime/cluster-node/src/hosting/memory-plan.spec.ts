@@ -1,11 +1,22 @@
 import { expect, test } from 'vitest';
-import { planMemory } from './memory-plan.ts';
+import { headLimitOf, planMemory } from './memory-plan.ts';
 
 const GIB = 2 ** 30;
 
-test('a large machine keeps the full caches, and its heap bounds the series', () => {
+test('a large machine has larger caches, and its heap bounds the series', () => {
   const plan = planMemory({ memoryBytes: 64 * GIB, heapBytes: 4 * GIB });
-  expect(plan).toEqual({ headBytes: GIB, logCacheBytes: GIB / 4, seriesBytes: 4 * GIB });
+  expect(plan).toMatchObject({ headBytes: 8 * GIB, logCacheBytes: GIB / 4, seriesBytes: 4 * GIB });
+});
+
+test('the head uses the memory that the series leave', () => {
+  const plan = planMemory({ memoryBytes: 8 * GIB, heapBytes: 4 * GIB });
+  expect(headLimitOf(plan, 0)).toBeGreaterThan(3 * GIB);
+  expect(1.5 * headLimitOf(plan, 2 * GIB) + 2 * GIB + plan.queryBytes).toBeLessThan(7.5 * GIB);
+  expect(headLimitOf(plan, plan.seriesBytes)).toBe(GIB);
+});
+
+test.each([0, GIB])('a head of %d bytes keeps that size on a large machine', (headBytes) => {
+  expect(headLimitOf(planMemory({ memoryBytes: 64 * GIB, heapBytes: GIB, headBytes }), 0)).toBe(headBytes);
 });
 
 test.each([0.25, 1, 2, 8])('the plan for %d GiB has room for series, and fits', (size) => {

@@ -30,6 +30,7 @@ export interface PartitionHostOptions extends ReplicaSetOptions {
   /** This broker's Raft node id. */
   readonly nodeId: NodeId;
   readonly logBytesMax: number;
+  readonly clusterLogBytes?: () => number;
   readonly freeBytes?: () => Promise<number>;
   readonly cacheBytesMax: number;
   readonly retainedMs: number;

@@ -52,6 +52,7 @@ const condition = z.looseObject({
     .max(1_024)
     .optional(),
   fullStores: z.array(z.tuple([count, z.string()])).optional(),
+  logBytesMax: z.number().positive().optional(),
   redis: z.looseObject({ id, identity: z.string().optional(), problem: z.string().optional() }).optional(),
 });
 

@@ -17,6 +17,8 @@ export interface BrokerCondition {
   readonly losses: readonly FoundLoss[];
   readonly peerSilences: PeerSilences;
   readonly fullStores: readonly FullStore[];
+  /** The size limit of the broker's own log. Release 0.5.0 does not report it. */
+  readonly logBytesMax?: number | undefined;
   readonly delay: Delay;
   /** True while the broker loads its head. */
   readonly isCold: boolean;

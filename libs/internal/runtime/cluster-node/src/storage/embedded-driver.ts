@@ -20,7 +20,10 @@ export function embeddedDriver(folder: string): StoreDriver {
         workerUrl: workerUrls.pack,
       });
       if (before !== undefined) adoptMarks(store, before, context.clusterId);
-      const measureDisk = () => measureDiskShare(folder, context.countBrokersOnDisk(), config.logBytesMax);
+      const measureDisk = () => {
+        const brokers = context.countBrokersOnDisk();
+        return measureDiskShare(folder, brokers, context.logLimit.ownBytes(brokers));
+      };
       const sealed = await SealedStore.open({
         store,
         partitionCount: context.partitions,

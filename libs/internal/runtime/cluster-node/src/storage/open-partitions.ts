@@ -122,6 +122,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       raft,
       freeBytes: () => measureFreeBytes(config.dataDir),
       logBytesMax,
+      clusterLogBytes: () => options.logLimit.clusterBytes(others),
       cacheBytesMax: memory.logCacheBytes,
       seriesBudgetBytes: memory.seriesBytes,
       peerUsages: () => others.conditions.map(({ seriesUsage }) => seriesUsage),
@@ -172,6 +173,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       peerSilences: links.silences,
       ...progress.condition,
       fullStores: listFullStores(partitions),
+      logBytesMax: options.logLimit.ownBytes(1 + others.neighbours),
       redis: storeSwitch.report,
     }));
     history.start(partitions);

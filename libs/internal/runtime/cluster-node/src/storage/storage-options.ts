@@ -6,6 +6,7 @@ import type { LegacyFolder } from '@ringwatch/migration';
 import type { ReplicaOptions } from '@ringwatch/replica';
 import type { TargetMonitoring } from '@ringwatch/sealing';
 import type { ClockGuard } from '../clock/clock-guard.ts';
+import type { LogLimit } from '../hosting/log-limit.ts';
 import type { MemoryPlan } from '../hosting/memory-plan.ts';
 import type { OpenRaftOptions } from '../hosting/open-raft.ts';
 import type { Membership } from '../membership/membership.ts';
@@ -37,6 +38,8 @@ export interface StorageOptions {
   readonly membership: Membership;
   readonly settings: SettingsHolder;
   readonly memory: MemoryPlan;
+  /** `config.logBytesMax` is its ceiling. */
+  readonly logLimit: LogLimit;
   /** Present if the data directory has the single-broker format, which must be imported. */
   readonly legacyFolder: LegacyFolder | undefined;
   /** The listener and the thread of Raft. */

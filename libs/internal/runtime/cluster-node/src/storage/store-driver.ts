@@ -7,7 +7,10 @@ import type { StorageOptions } from './storage-options.ts';
 export interface StoreContext
   extends
     Pick<TargetScope, 'clusterId' | 'partitions' | 'before'>,
-    Pick<StorageOptions, 'config' | 'settings' | 's3Variables' | 'workerUrls' | 'logger' | 'onBroken'> {
+    Pick<
+      StorageOptions,
+      'config' | 'logLimit' | 'settings' | 's3Variables' | 'workerUrls' | 'logger' | 'onBroken'
+    > {
   /** The clock by which data expires. */
   readonly clock: Clock;
   readonly guards: SealingGuards;

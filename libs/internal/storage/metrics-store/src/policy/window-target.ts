@@ -11,6 +11,8 @@ import type { RetentionSettings, WindowStore } from './ports.ts';
  * same fraction would triple its lag.
  */
 const PACKED_FRACTION = { local: 3 / 16, shared: 1 / 16 };
+/** A write is held in memory, however large the log is. */
+const PACKED_BYTES_MAX = 192 * 1024 * 1024;
 
 /** Log bytes per write of raw reports. A large write is grouped by host, which halves its cost. */
 const RAW_BYTES = 8 * 1024 * 1024;
@@ -59,7 +61,7 @@ export function windowTarget(store: WindowStore, options: TargetOptions): Target
   const { marks, partitions, logBytesMax, settings } = options;
   return {
     ...rawTarget(store, options),
-    writeBytes: (logBytesMax / partitions) * PACKED_FRACTION[marks.scope],
+    writeBytes: Math.min(PACKED_BYTES_MAX, (logBytesMax / partitions) * PACKED_FRACTION[marks.scope]),
     gatherMs: store.windowSeconds * 1_000,
     retentionMs: (hostId) => settings.historyRetentionMsOf(hostId),
     packed: { chunks: (hostId, range) => store.chunks(hostId, range) },

@@ -22,6 +22,7 @@ function newBatcher(nowMs: number, entryBytes = 1, scope = 'local') {
     target: { gatherMs: 600_000, scope },
     random: { next: () => 0 },
     nowMs: () => nowMs,
+    urgentBytes: () => Infinity,
   };
   return { batcher: new WriteBatcher(options as never), retained };
 }
@@ -110,6 +111,18 @@ test('batches for a store that prefers large writes, but not during shutdown', a
   await bench.clock.advance(40);
   await stopped;
   expect(bench.target.written).toHaveLength(2);
+});
+
+test('writes before backpressure starts, if another broker has a smaller log', async () => {
+  const bench = newBench();
+  Object.assign(bench.target, { gatherMs: 600_000, writeBytes: 1e9 });
+  await bench.clock.advance(20_000);
+  await bench.submit(...Array.from({ length: 40 }, (_, i) => report('a', bench.now - i)));
+  await bench.clock.advance(5_000);
+  expect(bench.target.written).toEqual([]);
+  bench.shareBytes = 2.2 * bench.replica.flush.unflushedBytes;
+  await bench.clock.advance(5_000);
+  expect(bench.target.written).toHaveLength(40);
 });
 
 test('does not wait if the unflushed entries have no reports', async () => {

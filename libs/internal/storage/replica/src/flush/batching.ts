@@ -56,7 +56,7 @@ export class WriteBatcher {
     }
     this.#dueMs ??=
       clock.monotonicMs() + (1 + LATE_PART + random.next() * SPREAD_PART) * gatherMs - (nowMs() % gatherMs);
-    if (retained.ledger.bytesAfter(flushed) >= writeBytes) return 0;
+    if (retained.ledger.bytesAfter(flushed) >= Math.min(writeBytes, this.options.urgentBytes())) return 0;
     const leftMs = this.#dueMs - clock.monotonicMs();
     if (leftMs > 0) return leftMs;
     this.end();

@@ -43,6 +43,8 @@ export interface FlusherOptions extends MarkStore {
   readonly logId: string;
   /** True if senders are being slowed by the backlog, or soon will be. */
   readonly isUrgent: () => boolean;
+  /** The backlog that is due even if the target prefers larger writes, because backpressure is near. */
+  readonly urgentBytes: () => number;
   /** Called after reports were written to the target. */
   readonly onWritten: (reports: readonly Report[]) => void;
   /** Called after the target has applied a step of a series deletion. */

@@ -409,6 +409,7 @@ export class Targets {
       reroutedIndex: () => (this.#clusters.length > 1 ? state.routes.since : 0),
       isVacant: () => this.isShared && !receivesHosts(state.routes.periods, tier),
       isUrgent: () => this.waitingBytes > this.shareBytes * URGENT_PART,
+      urgentBytes: () => this.shareBytes * URGENT_PART,
       onWritten: (reports) => onWritten(target, reports),
       onSeriesDeleted: (tombstones) => onSeriesDeleted?.(target, tombstones),
     });

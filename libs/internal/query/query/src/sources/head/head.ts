@@ -58,7 +58,7 @@ export class Head {
     (head) => this.#activate(head),
     (origin) => this.loader.preload([origin]),
   );
-  readonly #bytesMax: number;
+  #bytesMax: number;
   /** The evicted partitions, oldest first. */
   readonly #evicted = new Set<number>();
   /** The heads that the feed is about to detach. */
@@ -100,6 +100,11 @@ export class Head {
   /** True while a new head lacks its hosts or their last minutes. */
   get isLoadingNewest(): boolean {
     return this.loader.isLoadingNewest || this.#heads.some(({ isReady }) => !isReady);
+  }
+
+  /** Takes effect with the next batch. The caches of selections and pages keep their sizes. */
+  setLimit(bytes: number): void {
+    this.#bytesMax = bytes - this.options.bytesMax * SELECTIONS_PART;
   }
 
   /** Undefined while queries must scan the partition. */
