@@ -2,6 +2,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
+import { MOUNT_ENTRY } from '@ringwatch/kernel/system';
 import { acquireFileLock } from '@ringwatch/kernel/system';
 import type { Files, Inventory } from './inventory/inventory.ts';
 import { OutputFolder } from './output-folder.ts';
@@ -68,7 +69,7 @@ export async function deploy(inventory: Inventory, options: DeployOptions): Prom
 
 /** A run deletes files, so it accepts only an empty folder or an earlier deployment. */
 function claim(folder: OutputFolder): void {
-  const isEmpty = folder.list('.').every((name) => name === 'secrets' || name === 'lost+found');
+  const isEmpty = folder.list('.').every((name) => name === 'secrets' || name === MOUNT_ENTRY);
   if (!isEmpty && !folder.has('secrets/authority')) {
     const cause = `${folder.root} is not empty, and has no secrets/authority of an earlier run`;
     const remedy = 'restore its folder "secrets", or choose another --out';

@@ -8,7 +8,7 @@ const ALL_PERMISSIONS = 0o7777;
 /** Marks a folder for all users, such as /tmp. */
 const STICKY = 0o1000;
 /** The root of a new file system has this folder. */
-const MOUNT_ENTRY = 'lost+found';
+export const MOUNT_ENTRY = 'lost+found';
 /** The codes of a file system that is read-only, or has no permissions. */
 const FIXED_MODE_CODES = ['EPERM', 'EACCES', 'EROFS', 'ENOTSUP', 'ENOSYS'];
 

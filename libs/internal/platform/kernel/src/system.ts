@@ -10,7 +10,7 @@ import { TIMER_MAX_MS, type Clock } from './clock.ts';
 import type { Random } from './random.ts';
 
 export { acquireFileLock } from './file-lock.ts';
-export { makeFolder, makePrivate, makePrivateFolder, NON_OWNER_PERMISSIONS } from './folders.ts';
+export { makeFolder, makePrivate, makePrivateFolder, MOUNT_ENTRY, NON_OWNER_PERMISSIONS } from './folders.ts';
 export { Handshakes } from './handshakes.ts';
 export { PolledFiles } from './polled-files.ts';
 export { identifyProcess, isProcessAlive } from './process-identity.ts';

@@ -5,6 +5,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { MOUNT_ENTRY } from '@ringwatch/kernel/system';
 import type { ClusterFile } from '../membership/cluster-file.ts';
 
 export interface SnapshotFile {
@@ -74,7 +75,13 @@ function checkParts(folder: string, { parts = [], lastIndexes }: Manifest): void
 /** Lists the files below `folder` with their checksums, except the manifest. */
 export async function listFiles(folder: string): Promise<readonly SnapshotFile[]> {
   const files: SnapshotFile[] = [];
-  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+  const entries = await readdir(folder, { withFileTypes: true });
+  // Only root can read that folder at the root of a disk.
+  const folders = entries.filter((entry) => entry.isDirectory() && entry.name !== MOUNT_ENTRY);
+  const below = folders.map(({ name }) =>
+    readdir(join(folder, name), { recursive: true, withFileTypes: true }),
+  );
+  for (const entry of [entries, ...(await Promise.all(below))].flat()) {
     const file = join(entry.parentPath, entry.name);
     const path = relative(folder, file);
     if (!entry.isFile() || path === MANIFEST) continue;
