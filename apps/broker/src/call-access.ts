@@ -27,6 +27,8 @@ function members(...roles: readonly Role[]): CallAccess {
 const OWN_METHODS: Readonly<Record<string, CallAccess>> = {
   'AlertService/*': members('broker', 'gateway'),
   'DeletionService/*': members('gateway'),
+  'ImportService/Push': OPERATORS,
+  'ImportService/PushSamples': OPERATORS,
   'IngestService/Push': SENDERS,
   'IngestService/PushSamples': SENDERS,
   'IngestService/Upload': SENDERS,

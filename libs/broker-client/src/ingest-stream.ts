@@ -40,6 +40,11 @@ export interface IngestStreamOptions {
    * This saves broker CPU when many senders report at a fixed interval. Default: false.
    */
   readonly sharesCommits?: boolean | undefined;
+  /**
+   * Whether the reports are history of any age within the retention. This needs the right `operate`.
+   * Default: false.
+   */
+  readonly imports?: boolean | undefined;
   readonly clock?: Clock;
   readonly random?: Random;
   readonly logger?: Logger;
@@ -70,6 +75,7 @@ export class IngestStream {
       ackTimeoutMs: options.ackTimeoutMs ?? ACK_TIMEOUT_MS,
       directWrites: options.directWrites ?? true,
       sharesCommits: options.sharesCommits,
+      imports: options.imports,
       clock: options.clock ?? systemClock,
       random: options.random ?? systemRandom,
       logger: options.logger ?? silentLogger,

@@ -13,6 +13,7 @@ import {
   type ClientUnaryCall,
 } from '@grpc/grpc-js';
 import {
+  ImportServiceClient,
   IngestServiceClient,
   RoutingServiceService,
   type Batch,
@@ -32,6 +33,8 @@ export interface PushSettings {
   readonly probeTimeoutMs?: number;
   /** Whether brokers may delay a batch for a shared commit. Default: false. */
   readonly sharesCommits?: boolean | undefined;
+  /** Whether the stream is one of `ImportService`. Default: false. */
+  readonly imports?: boolean | undefined;
 }
 
 export interface PushListener {
@@ -52,7 +55,7 @@ const PROBED_BYTES_MAX = 32 * 1024;
 
 export class PushConnection {
   readonly broker: string;
-  readonly #client: IngestServiceClient;
+  readonly #client: ImportServiceClient;
   readonly #call: ClientDuplexStream<Batch, BatchAck>;
   readonly #listener: PushListener;
   readonly #sharesCommit: boolean | undefined;
@@ -76,7 +79,8 @@ export class PushConnection {
     this.broker = broker;
     this.#listener = listener;
     this.#sharesCommit = settings.sharesCommits;
-    this.#client = new IngestServiceClient(broker, credentials, CHANNEL_OPTIONS);
+    const Client = settings.imports === true ? ImportServiceClient : IngestServiceClient;
+    this.#client = new Client(broker, credentials, CHANNEL_OPTIONS);
     this.#call = this.#client.push();
     this.#call.on('data', (ack: BatchAck) => {
       if (this.#ended) return;

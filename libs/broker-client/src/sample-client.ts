@@ -1,6 +1,6 @@
 /** Sends sample batches through `IngestService.PushSamples`. */
 import { ChannelCredentials } from '@grpc/grpc-js';
-import { IngestServiceClient, type PushSamplesReply } from '@ringwatch/contracts';
+import { ImportServiceClient, IngestServiceClient, type PushSamplesReply } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { brokersIn, CHANNEL_OPTIONS, orderBrokers } from './channel.ts';
 import { FailoverCaller } from './failover-caller.ts';
@@ -19,7 +19,7 @@ export interface PushedSamples {
 
 interface SampleClientOptions extends Pick<
   IngestStreamOptions,
-  'brokers' | 'credentials' | 'key' | 'ackTimeoutMs'
+  'brokers' | 'credentials' | 'key' | 'ackTimeoutMs' | 'imports'
 > {
   /** See `PushSamplesRequest`. */
   readonly renamesForeignHosts?: boolean;
@@ -31,13 +31,14 @@ interface SampleClientOptions extends Pick<
 const TIMEOUT_MS = 15_000;
 
 export class SampleClient {
-  readonly #caller: FailoverCaller<IngestServiceClient>;
+  readonly #caller: FailoverCaller<ImportServiceClient>;
 
   constructor(private readonly options: SampleClientOptions) {
     const { brokers, key, credentials = ChannelCredentials.createInsecure() } = options;
+    const Client = options.imports === true ? ImportServiceClient : IngestServiceClient;
     this.#caller = new FailoverCaller(
       () => orderBrokers(brokersIn(brokers), key),
-      (broker) => new IngestServiceClient(broker, credentials, CHANNEL_OPTIONS),
+      (broker) => new Client(broker, credentials, CHANNEL_OPTIONS),
       options.ackTimeoutMs ?? TIMEOUT_MS,
     );
   }

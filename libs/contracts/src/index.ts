@@ -8,6 +8,7 @@ export {
   PushSamplesReply,
   PushSamplesRequest,
   UploadReply,
+  ImportServiceClient,
   IngestServiceClient,
   IngestServiceService,
   RoutingServiceClient,

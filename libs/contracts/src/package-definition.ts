@@ -5,6 +5,7 @@ import {
   DashboardServiceService,
 } from './gen/ringwatch/v1/config.ts';
 import {
+  ImportServiceService,
   IngestServiceService,
   RoutingServiceService,
   SelfReportServiceService,
@@ -33,6 +34,7 @@ type AnyMethod = MethodDefinition<unknown, unknown>;
  */
 export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.IngestService`]: definitionOf(IngestServiceService),
+  [`${PACKAGE}.ImportService`]: definitionOf(ImportServiceService),
   [`${PACKAGE}.RoutingService`]: definitionOf(RoutingServiceService),
   [`${PACKAGE}.SelfReportService`]: definitionOf(SelfReportServiceService),
   [`${PACKAGE}.MonitorService`]: definitionOf({ ...MonitorServiceService, query: QUERY_METHOD }),

@@ -14,7 +14,7 @@ import type {
   PushSamplesRequest,
   UploadReply,
 } from '@ringwatch/contracts';
-import { CommitTick, FairIngest, renameForeignHosts, toItemFault } from '@ringwatch/ingest';
+import { CommitTick, FairIngest, renameForeignHosts, toItemFault, type Reporter } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
 import { BatchDecoder } from '@ringwatch/samples';
 import { Lifecycle } from '@ringwatch/service';
@@ -42,6 +42,12 @@ export class IngestController {
     return servePushStream(call, store, this.lifecycle.signal);
   }
 
+  @GrpcStreamCall('ImportService', 'Push')
+  import(call: ServerDuplexStream<Batch, BatchAck>): Promise<void> {
+    const caller = { ...this.reporters.ofCall(call), isImporting: true };
+    return servePushStream(call, (batch) => this.ingest.storeBatch(batch, caller), this.lifecycle.signal);
+  }
+
   @GrpcStreamCall('IngestService', 'Upload')
   async upload(
     call: ServerReadableStream<Batch, UploadReply>,
@@ -61,12 +67,27 @@ export class IngestController {
   }
 
   @GrpcMethod('IngestService', 'PushSamples')
-  async pushSamples(
-    { batch, renamesForeignHosts = false, exported = false }: PushSamplesRequest,
+  pushSamples(
+    request: PushSamplesRequest,
     _metadata: Metadata,
     call: ServerUnaryCall<PushSamplesRequest, PushSamplesReply>,
   ): Promise<PushSamplesReply> {
-    const caller = this.reporters.ofCall(call);
+    return this.#storeSamples(request, this.reporters.ofCall(call));
+  }
+
+  @GrpcMethod('ImportService', 'PushSamples')
+  importSamples(
+    request: PushSamplesRequest,
+    _metadata: Metadata,
+    call: ServerUnaryCall<PushSamplesRequest, PushSamplesReply>,
+  ): Promise<PushSamplesReply> {
+    return this.#storeSamples(request, { ...this.reporters.ofCall(call), isImporting: true });
+  }
+
+  async #storeSamples(
+    { batch, renamesForeignHosts = false, exported = false }: PushSamplesRequest,
+    caller: Reporter,
+  ): Promise<PushSamplesReply> {
     const decoded = this.decoder.decode(batch);
     if (decoded === undefined) return { written: 0, refused: 0, acceptsKeyLists: true, lacksKeyLists: true };
     const request = renamesForeignHosts ? renameForeignHosts(decoded, caller.scope) : decoded;

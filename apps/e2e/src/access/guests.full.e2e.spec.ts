@@ -38,6 +38,8 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'AlertService/WatchReceiverTests': ['broker', 'gateway'],
     'DeletionService/CleanTombstones': ['gateway'],
     'DeletionService/DeleteSeries': ['gateway'],
+    'ImportService/Push': ['gateway', 'operator'],
+    'ImportService/PushSamples': ['gateway', 'operator'],
     'IngestService/Push': ALL,
     'IngestService/PushSamples': ALL,
     'IngestService/Upload': ALL,

@@ -129,17 +129,17 @@ test('restoring a backup is idempotent, and an altered backup is rejected', asyn
   expect((await store(target, 'restore', backup)).stderr).toContain('interrupted');
 });
 
-test('reports that are too old are refused, with the setting that allows them', async () => {
+test('only reports beyond the retention are refused, with the setting that allows them', async () => {
   const old = join(folder, 'old.ndjson');
   const line = (age: number): string => JSON.stringify({ hostId: 'old', timestamp: NOW - age, metrics: {} });
-  await appendFile(old, `${[9 * DAY, 8 * DAY, 60].map(line).join('\n')}\n{"hostId":1}\n`);
+  await appendFile(old, `${[500 * DAY, 499 * DAY, 2 * DAY, 60].map(line).join('\n')}\n{"hostId":1}\n`);
   const { code, stdout, stderr } = await store(source, 'import', old);
   const reasons = [
     { reason: 'host_id_invalid', count: 1 },
     { reason: 'timestamp_too_old', count: 2 },
   ];
-  expect([code, JSON.parse(stdout)]).toMatchObject([1, { accepted: 1, refused: 3, reasons }]);
-  expect(stderr.split('pastMaxMs')).toHaveLength(2);
+  expect([code, JSON.parse(stdout)]).toMatchObject([1, { refused: 3, reasons }]);
+  expect(stderr.split('historyRetentionMs')).toHaveLength(2);
 });
 
 test('a Windows-1252 file is imported with --encoding, and errors escape control characters', async () => {

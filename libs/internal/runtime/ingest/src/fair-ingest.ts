@@ -156,13 +156,14 @@ export class FairIngest {
 
   /** Omits the per-host checks for a client that has no host scope or host quota. */
   #policyOf(reporter: Reporter, protocol: WriteProtocol | undefined): HostPolicy {
-    const { scope, limits } = reporter;
+    const { scope, limits, isImporting } = reporter;
     const hasQuota = limits.newHostsPerHour !== undefined;
     const sender = senderNameOf(reporter);
-    if (scope.isAll && !hasQuota) return { sender, protocol };
+    if (scope.isAll && !hasQuota) return { sender, protocol, isImporting };
     return {
       sender,
       protocol,
+      isImporting,
       hostFault: (hostId) => scope.faultOf(hostId),
       isInScope: scope.isAll ? undefined : (hostId) => scope.has(hostId),
       newHostFault: hasQuota ? (hostId) => this.#options.limits.newHostFault(reporter, hostId) : undefined,

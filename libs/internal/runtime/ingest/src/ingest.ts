@@ -154,7 +154,7 @@ export class Ingest {
     const sampleMs = request.batch.hosts[0]?.timesMs[0];
     if (sampleMs !== undefined) this.#steady.heard(undefined, sampleMs);
     const options = {
-      limits: this.#limits(nowMs),
+      limits: this.#limits(nowMs, policy),
       settings,
       nowMs,
       retentionNowMs,
@@ -180,8 +180,10 @@ export class Ingest {
    * Returns the limits at wall clock time `nowMs`. After a clock jump, either the old or the new time may be
    * correct, so a timestamp is accepted if it is valid by either.
    */
-  #limits(nowMs: number): Limits {
-    const { limits } = this.options.settings.current;
+  #limits(nowMs: number, policy: HostPolicy | undefined): Limits {
+    const configured = this.options.settings.current.limits;
+    const isImporting = policy?.isImporting ?? false;
+    const limits = isImporting ? { ...configured, pastMaxMs: Number.MAX_SAFE_INTEGER } : configured;
     const aheadMs = nowMs - this.#steady.nowMs();
     if (Math.abs(aheadMs) <= CLOCK_JUMP_MS) return limits;
     const { pastMaxMs, futureMaxMs } = limits;
@@ -195,7 +197,7 @@ export class Ingest {
   /** Validates decoded reports, encodes the valid ones as a block, and stores it. */
   #storeReports(items: readonly (Report | Fault)[], policy?: HostPolicy): Promise<IngestResult> {
     const nowMs = this.options.clock.nowMs();
-    const limits = this.#limits(nowMs);
+    const limits = this.#limits(nowMs, policy);
     const outcomes = items.map((item, i): Fault | undefined => {
       if (i >= limits.reportsPerRequestMax) return surplusFault(limits.reportsPerRequestMax);
       return item instanceof Fault ? item : validateReport(item, limits, nowMs);
@@ -211,7 +213,7 @@ export class Ingest {
 
   #storeBlock(block: Block, policy?: HostPolicy): Promise<IngestResult> {
     const nowMs = this.options.clock.nowMs();
-    const limits = this.#limits(nowMs);
+    const limits = this.#limits(nowMs, policy);
     const schemas = resolveSchemas(block.schemas, this.#schemas, limits);
     const checks = checkRecords(block, schemas, limits, nowMs);
     const outcomes: (Fault | undefined)[] = [];

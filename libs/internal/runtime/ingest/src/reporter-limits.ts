@@ -19,6 +19,8 @@ export interface Reporter {
   readonly name: string;
   readonly scope: HostScope;
   readonly limits: RoleLimits;
+  /** Set for the import of an operator, to which `limits.pastMaxMs` does not apply. */
+  readonly isImporting?: boolean;
 }
 
 /** Names a client uniquely. Several tokens may have the same display name. */

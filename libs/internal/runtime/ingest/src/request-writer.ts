@@ -24,6 +24,8 @@ export interface HostPolicy {
   readonly sender?: string | undefined;
   /** Default: `grpc`. */
   readonly protocol?: WriteProtocol | undefined;
+  /** Only the retention limits the age of the data. */
+  readonly isImporting?: boolean | undefined;
   readonly hostFault?: ((hostId: string) => Fault | undefined) | undefined;
   /** Absent if the client may report for all hosts. */
   readonly isInScope?: ((hostId: string) => boolean) | undefined;

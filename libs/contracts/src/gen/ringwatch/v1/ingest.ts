@@ -869,6 +869,67 @@ export const IngestServiceClient = makeGenericClientConstructor(
 };
 
 /**
+ * Ingests history for an operator. Its methods are those of IngestService, except that `limits.pastMaxMs`
+ * does not apply. The retention and the drop rules do.
+ */
+export type ImportServiceService = typeof ImportServiceService;
+export const ImportServiceService = {
+  push: {
+    path: "/ringwatch.v1.ImportService/Push" as const,
+    requestStream: true as const,
+    responseStream: true as const,
+    requestSerialize: (value: Batch): Buffer => Buffer.from(Batch.encode(value).finish()),
+    requestDeserialize: (value: Buffer): Batch => Batch.decode(value),
+    responseSerialize: (value: BatchAck): Buffer => Buffer.from(BatchAck.encode(value).finish()),
+    responseDeserialize: (value: Buffer): BatchAck => BatchAck.decode(value),
+  },
+  pushSamples: {
+    path: "/ringwatch.v1.ImportService/PushSamples" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: PushSamplesRequest): Buffer => Buffer.from(PushSamplesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): PushSamplesRequest => PushSamplesRequest.decode(value),
+    responseSerialize: (value: PushSamplesReply): Buffer => Buffer.from(PushSamplesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): PushSamplesReply => PushSamplesReply.decode(value),
+  },
+} as const;
+
+export interface ImportServiceServer extends UntypedServiceImplementation {
+  push: handleBidiStreamingCall<Batch, BatchAck>;
+  pushSamples: handleUnaryCall<PushSamplesRequest, PushSamplesReply>;
+}
+
+export interface ImportServiceClient extends Client {
+  push(): ClientDuplexStream<Batch, BatchAck>;
+  push(options: Partial<CallOptions>): ClientDuplexStream<Batch, BatchAck>;
+  push(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<Batch, BatchAck>;
+  pushSamples(
+    request: PushSamplesRequest,
+    callback: (error: ServiceError | null, response: PushSamplesReply) => void,
+  ): ClientUnaryCall;
+  pushSamples(
+    request: PushSamplesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: PushSamplesReply) => void,
+  ): ClientUnaryCall;
+  pushSamples(
+    request: PushSamplesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: PushSamplesReply) => void,
+  ): ClientUnaryCall;
+}
+
+export const ImportServiceClient = makeGenericClientConstructor(
+  ImportServiceService,
+  "ringwatch.v1.ImportService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): ImportServiceClient;
+  service: typeof ImportServiceService;
+  serviceName: string;
+};
+
+/**
  * Lets a client send each report directly to the broker that leads its partition. This is an optimisation:
  * any broker accepts any report. Every client that may send reports may call it.
  */

@@ -16,6 +16,7 @@ import {
   unixSeconds,
   type BrokerApi,
 } from '@ringwatch/operator-client';
+import { encodeSampleBatch } from '@ringwatch/samples';
 import { ndjsonFormat } from '../report-files/ndjson-format.ts';
 import { formatOf, readReports } from '../report-files/select-format.ts';
 import { findHeldHistory } from './held-history.ts';
@@ -119,17 +120,34 @@ export async function importFile(
   rate: number | undefined,
   options: ReadOptions & { readonly format?: string },
 ): Promise<Imported> {
-  return send(broker, readReports(file, { ...options, warn: log }), rate);
+  const pages = readReports(file, { ...options, warn: log });
+  return send(broker, pages, rate, await mayImport(broker));
+}
+
+/** Returns false for a client without the right `operate`, and for the brokers of release 0.5.0. */
+async function mayImport(broker: BrokerApi): Promise<boolean> {
+  const client = new SampleClient({ ...(await broker.link()), key: 'ringwatch', imports: true });
+  try {
+    await pushSamples(client, encodeSampleBatch([], []));
+    return true;
+  } catch (error) {
+    if (['permission_denied', 'unauthenticated', 'unimplemented'].includes(toFault(error).code)) return false;
+    throw error;
+  } finally {
+    client.close();
+  }
 }
 
 export function log(line: string): void {
   process.stderr.write(`${line}\n`);
 }
 
+/** @param imports whether to use `ImportService`. */
 export async function send(
   broker: BrokerApi,
   pages: AsyncIterable<readonly unknown[]>,
   rate: number | undefined,
+  imports = false,
 ): Promise<Imported> {
   // The stream retries indefinitely, so each failure is printed.
   const warn = (fields: object): void => {
@@ -137,14 +155,15 @@ export async function send(
     log(`${detail}; trying again`);
   };
   const link = await broker.link();
-  const ingest = new IngestStream({ ...link, key: 'ringwatch', logger: { ...silentLogger, warn } });
+  const ingest = new IngestStream({ ...link, key: 'ringwatch', imports, logger: { ...silentLogger, warn } });
   const queries = new BrokerQueries({ ...link, deadlineMs: DEADLINE_MS });
-  const samples = new SampleClient({ ...link, key: 'ringwatch', exported: true });
+  const samples = new SampleClient({ ...link, key: 'ringwatch', imports, exported: true });
   try {
     return await importReports(pages, {
       ingest,
       pushSamples: (batch) => pushSamples(samples, batch),
       rate,
+      isOperator: imports,
       log,
       findDuplicates: (conflicts) => findDuplicates(queries, conflicts),
     });

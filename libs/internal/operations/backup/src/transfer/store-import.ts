@@ -20,6 +20,8 @@ export interface ImportOptions {
   readonly findDuplicates?: (conflicts: readonly Report[]) => Promise<ReadonlySet<Report>>;
   /** Maximum reports, or lines of samples, per second. Default: unlimited. */
   readonly rate?: number;
+  /** Whether the brokers accept data of any age within the retention. Default: false. */
+  readonly isOperator?: boolean;
   /** Receives a progress line every second, and remedies for refusals. */
   readonly log: (line: string) => void;
 }
@@ -46,12 +48,14 @@ interface RefusalReason {
   readonly detail: string;
 }
 
-/** The setting that prevents each refusal. */
-const SETTINGS: Readonly<Record<string, string>> = {
-  timestamp_too_old: 'limits.pastMaxMs=DURATION',
-  new_hosts_quota: 'limits.newHostsPerHourMax=COUNT',
-  new_schemas_quota: 'limits.newSchemasPerHostHourMax=COUNT',
-};
+/** Returns the step that prevents a refusal, if there is one. */
+function findRemedy(reason: string, isOperator: boolean): string | undefined {
+  const set = (setting: string): string => `Run "ringwatch config set brokers/settings ${setting}"`;
+  if (reason === 'new_hosts_quota') return set('limits.newHostsPerHourMax=COUNT');
+  if (reason === 'new_schemas_quota') return set('limits.newSchemasPerHostHourMax=COUNT');
+  if (reason !== 'timestamp_too_old') return undefined;
+  return isOperator ? set('historyRetentionMs=DURATION') : 'Use a client with the right "operate"';
+}
 
 /**
  * @param pages unvalidated reports and lines of samples from a file.
@@ -59,10 +63,10 @@ const SETTINGS: Readonly<Record<string, string>> = {
  */
 export async function importReports(
   pages: AsyncIterable<FilePage>,
-  { ingest, pushSamples, findDuplicates, rate = Infinity, log }: ImportOptions,
+  { ingest, pushSamples, findDuplicates, rate = Infinity, isOperator = false, log }: ImportOptions,
 ): Promise<Imported> {
   const decoder = new JsonReportDecoder(new SchemaTable(), () => LIMITS_CEILING);
-  const refusals = new Refusals(log);
+  const refusals = new Refusals(log, isOperator);
   const progress = throttleProgress(log);
   const sum = { accepted: 0, duplicates: 0, late: 0 };
   const samples = new SampleImport({ push: pushSamples, rate, onRefused: (...all) => refusals.add(...all) });
@@ -120,10 +124,12 @@ function decoded(decoder: JsonReportDecoder, item: unknown): Report | Fault {
 class Refusals {
   readonly #byReason = new Map<string, { count: number; readonly detail: string }>();
   readonly #log: (line: string) => void;
+  readonly #isOperator: boolean;
   count = 0;
 
-  constructor(log: (line: string) => void) {
+  constructor(log: (line: string) => void, isOperator: boolean) {
     this.#log = log;
+    this.#isOperator = isOperator;
   }
 
   get reasons(): readonly RefusalReason[] {
@@ -138,8 +144,7 @@ class Refusals {
       return;
     }
     this.#byReason.set(reason, { count, detail: line === undefined ? detail : `line ${line}: ${detail}` });
-    if (!(reason in SETTINGS)) return;
-    const command = `ringwatch config set brokers/settings ${SETTINGS[reason]}`;
-    this.#log(`${reason}: ${detail}. Run "${command}", and repeat the import.`);
+    const remedy = findRemedy(reason, this.#isOperator);
+    if (remedy !== undefined) this.#log(`${reason}: ${detail}. ${remedy}, and repeat the import.`);
   }
 }
