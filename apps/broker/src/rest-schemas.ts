@@ -180,6 +180,7 @@ export const statusAnswer = z
       .meta({
         description: 'The estimated part of each limit that the current load needs, the largest first',
       }),
+    dataDir: z.string().optional().meta({ description: "The absolute path of the broker's data directory" }),
     hostRetentionWarning: z.string().optional().meta({
       description: 'Present if --host-retention-ms is shorter than the history retention',
     }),

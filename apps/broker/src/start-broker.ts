@@ -194,6 +194,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const running = await bootstrap({
     module: BrokerModule.of({
       otlpBytesMax: config.otlpBytesMax,
+      dataDir: config.dataDir,
       ingestPartitions: toIngestPartitions(opened.host, writes),
       ...shared,
       ...identity,

@@ -1,6 +1,7 @@
 import process from 'node:process';
 import type { Backup, ConfigurationFlags, RestoreResult, RestoreTarget, S3Flags } from '@ringwatch/backup';
 import { quoteShell } from '@ringwatch/kernel/text';
+import { exportRecoveryKey, hasCluster, readRecoveryKey } from '@ringwatch/launcher';
 import { EXIT, Failure, plural } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
@@ -15,8 +16,9 @@ import { findDataFolder } from './local-system.ts';
 import { importedText, withFailures, rateOf } from './report-commands.ts';
 
 const DATA_DEFAULT = '.ringwatch';
-const SERVER_FILES_HINT =
-  "the backup omits the server's settings, targets, receivers and secrets; on the server, add --server-files";
+const OMISSION_NOTICE =
+  'the backup omits settings, targets, receivers and secrets, which only a backup on the machine of ' +
+  '"ringwatch start" has';
 
 interface ServerFlags {
   readonly serverFiles?: boolean;
@@ -35,29 +37,31 @@ interface RestoreFlags extends ConfigurationFlags, S3Flags, ServerFlags {
   readonly force?: boolean;
   readonly rate?: string;
   readonly sameRedis?: boolean;
+  readonly recoveryKey?: string;
 }
 
-/** Adds `store backup`, `store restore` and `store backups`. */
+/** Adds `store backup`, `store restore`, `store export-key` and `store backups`. */
 export function addBackupCommands(store: Command, context: CommandContext): void {
   const { api, print } = context;
   const backupCommand = store
     .command('backup <folder>')
-    .description('write history, hosts, configuration and silences to an empty folder')
+    .description("write history, configuration and the server's encrypted files to an empty folder")
     .option('--hosts <glob>', 'include only hosts that match', '*')
     .addOption(configSyncOption())
     .option('--no-configuration', 'leave the configuration out')
     .option('--incremental', 'add a backup to a folder or to s3://BUCKET/PREFIX, and copy only new blocks')
     .option('--keep <count>', 'with --incremental: prune afterwards, and keep this many of this cluster')
     .option('--expect-every <duration>', 'with --incremental: alert when backups at this interval stop')
-    .option('--server-files', 'on the server: include its settings, targets, receivers and secrets');
+    .option('--server-files', "fail unless the backup can include the server's files");
   withS3Options(backupCommand).action(async (folder: string) => {
     const flags = backupCommand.optsWithGlobals<BackupFlags>();
     checkBackupFlags(folder, flags);
     const { log, readServer, takeBackup } = await import('@ringwatch/backup');
-    const data = findDataFolder(flags.data) ?? DATA_DEFAULT;
-    const server = flags.serverFiles === true ? await withFailures(readServer(api(), data)) : undefined;
+    const request = { nearest: findDataFolder(flags.data), isRequired: flags.serverFiles === true };
+    const wantsServer = request.isRequired || (flags.hosts === '*' && flags.configuration);
+    const server = wantsServer ? await withFailures(readServer(api(), request)) : undefined;
     // A scheduled backup stays silent, because cron mails whatever a job writes.
-    if (server === undefined && process.stderr.isTTY) log(SERVER_FILES_HINT);
+    if (wantsServer && server === undefined && process.stderr.isTTY) log(OMISSION_NOTICE);
     if (flags.incremental === true) return backUpIncrementally(folder, { ...flags, server }, context);
     const backup = await withFailures(takeBackup(api(), folder, { ...flags, server, log }));
     print(backup, backupText(backup));
@@ -82,7 +86,8 @@ export function addBackupCommands(store: Command, context: CommandContext): void
     .option(
       '--server-files',
       'replace a lost server: restore it, with its secrets, into the fresh folder of --data',
-    );
+    )
+    .option('--recovery-key <file>', 'with --server-files: the file of "store export-key"');
   withS3Options(restoreCommand).action(async (folder: string) => {
     const flags = restoreCommand.optsWithGlobals<RestoreFlags>();
     const restored = await withFailures(restore(folder, flags, context));
@@ -91,7 +96,26 @@ export function addBackupCommands(store: Command, context: CommandContext): void
     if (restored.refused > 0 || restored.lacks.length > 0) process.exitCode = EXIT.failed;
   });
 
+  addExportKeyCommand(store, context);
   addIncrementalCommands(store, context);
+}
+
+function addExportKeyCommand(store: Command, { print }: CommandContext): void {
+  const command = store
+    .command('export-key <file>')
+    .description("write the recovery key, which opens the server's secrets in backups; - prints it");
+  command.action(async (file: string) => {
+    const data = findDataFolder(command.optsWithGlobals<ServerFlags>().data);
+    if (data === undefined || !hasCluster(data)) {
+      const remedy = 'run the command on the server, and name its data folder with --data';
+      throw new Failure(`cannot export the recovery key: no data folder was found; ${remedy}`, EXIT.usage);
+    }
+    const target = file === '-' ? (key: string): void => print({ key }, key) : file;
+    const { recipient } = await withFailures(exportRecoveryKey(data, target));
+    if (file === '-') return;
+    const advice = 'move it to another machine, and keep it apart from the backups';
+    print({ file, recipient }, `wrote the recovery key of ${data} to ${file}; ${advice}\n`);
+  });
 }
 
 function checkBackupFlags(
@@ -106,11 +130,17 @@ function checkBackupFlags(
 
 async function restore(folder: string, flags: RestoreFlags, { api }: CommandContext): Promise<RestoreResult> {
   const rate = rateOf(flags.rate);
+  const { serverFiles, recoveryKey } = flags;
+  if (recoveryKey !== undefined && serverFiles !== true) {
+    const remedy = 'add --server-files to replace a lost server, or omit the key to restore everything else';
+    throw new Failure(`--recovery-key opens only the server's files; ${remedy}`, EXIT.usage);
+  }
+  const key = recoveryKey === undefined ? undefined : await readRecoveryKey(recoveryKey);
   const { log, restoreFrom } = await import('@ringwatch/backup');
   const launcher = [process.execPath, ...process.execArgv, process.argv[1] as string, 'start'];
   const target: RestoreTarget =
-    flags.serverFiles === true
-      ? { kind: 'folder', data: flags.data ?? DATA_DEFAULT, launcher }
+    serverFiles === true
+      ? { kind: 'folder', data: flags.data ?? DATA_DEFAULT, launcher, key }
       : { kind: 'system', broker: connectForRestore(api) };
   return restoreFrom(folder, target, { ...flags, rate, log });
 }
@@ -120,7 +150,8 @@ function connectForRestore(api: CommandContext['api']): ReturnType<CommandContex
   try {
     return api();
   } catch (error) {
-    if (error instanceof Failure) error.message += '; to replace a lost server, add --server-files';
+    if (error instanceof Failure)
+      error.message += '; to replace a lost server, add --server-files --recovery-key FILE';
     throw error;
   }
 }
@@ -140,7 +171,7 @@ function backupText({ reports, samples, files, parts, lacks }: Backup): string {
   const documents = plural(count('configuration'), 'configuration document');
   const silences = count('silences') === 0 ? '' : `, ${plural(count('silences'), 'silence')}`;
   const retirements = count('retirements') === 0 ? '' : `, ${plural(count('retirements'), 'retirement')}`;
-  const server = parts?.server === undefined ? '' : `${SERVER_FILES_NOTICE}\n`;
+  const server = parts?.secrets === undefined ? '' : `${SERVER_FILES_NOTICE}\n`;
   const verdict = lacks.length === 0 ? '' : 'the backup is incomplete: see "lacks" in backup.json\n';
   const series = samples === undefined ? '' : `, ${plural(samples, 'sample')}`;
   const hasRollups = [parts?.rollups, parts?.sampleRollups].some((part = []) => part.length > 0);

@@ -11,6 +11,7 @@ import {
   type Severity,
 } from '@ringwatch/health';
 import { isLoopback, isWildcard, parseHostPort } from '@ringwatch/kernel';
+import { describeUnexportedKey, findServerFolder, readKeyState } from '@ringwatch/launcher';
 import { BrokerApi, isThisMachine, type GlobalFlags, type Status } from '@ringwatch/operator-client';
 
 const PROBE_MS = 3_000;
@@ -49,7 +50,9 @@ export async function collectEvidence(
   ]);
   const { problems = [], warnings = [] } = status;
   const alerts = [...parseAlerts(problems, 'problem'), ...parseAlerts(warnings, 'warning')];
-  return { ...views, brokers, gateways, configSyncs, alerts };
+  const data = findServerFolder(cluster, status, flags.data);
+  const keyWarnings = data && readKeyState(data) === 'used' ? [describeUnexportedKey(data)] : [];
+  return { ...views, brokers, gateways, configSyncs, alerts, keyWarnings };
 }
 
 /** The other views matter even if the first shows no fault: a link between two of them may be cut. */

@@ -2,6 +2,7 @@
 import process from 'node:process';
 import type { BackupSummary, ConfigurationFlags, Pruned, S3Flags, ServerCopy } from '@ringwatch/backup';
 import { parseDuration } from '@ringwatch/kernel';
+import { readRecoveryKey } from '@ringwatch/launcher';
 import {
   asLines,
   BackupRoutes,
@@ -23,6 +24,11 @@ export interface IncrementalFlags extends ConfigurationFlags, S3Flags {
   readonly keep?: string;
 }
 
+interface VerifyFlags extends S3Flags {
+  readonly id?: string;
+  readonly recoveryKey?: string;
+}
+
 interface PruneFlags extends S3Flags {
   readonly keep: string;
   readonly cluster?: string;
@@ -30,7 +36,7 @@ interface PruneFlags extends S3Flags {
 }
 
 export const SERVER_FILES_NOTICE =
-  "the backup has the server's settings, targets, receivers and secrets, unencrypted: keep it private";
+  "the backup has the server's settings, targets, receivers and secrets, encrypted for its recovery key";
 
 export function withS3Options(command: Command): Command {
   const endpoint = new Option('--s3-endpoint <url>', 'the server of a destination s3://BUCKET/PREFIX');
@@ -86,17 +92,19 @@ export function addIncrementalCommands(store: Command, { api, print }: CommandCo
   withS3Options(backups.command('verify <destination>'))
     .description(`check every byte of the backups, and exit with ${EXIT.failed} if any is corrupt`)
     .option('--id <id>', 'verify only this backup')
-    .action(async (destination: string, flags: S3Flags & { readonly id?: string }) => {
+    .option('--recovery-key <file>', "also check that this key opens the server's files")
+    .action(async (destination: string, flags: VerifyFlags) => {
+      const key = flags.recoveryKey === undefined ? undefined : await readRecoveryKey(flags.recoveryKey);
       const { log, verifyBackups, withRepository } = await import('@ringwatch/backup');
       const verified = withRepository(destination, flags, (repository) =>
-        verifyBackups(repository, flags.id, log),
+        verifyBackups(repository, flags.id, log, key),
       );
       const results = await withFailures(verified);
       const lines = results.flatMap(({ id, problems }) =>
         problems.length === 0 ? [`${id}: intact`] : problems.map((problem) => `${id}: ${problem}`),
       );
       const isIntact = results.every(({ problems }) => problems.length === 0);
-      if (!isIntact) lines.push('delete the corrupt files, and take a new backup');
+      if (!isIntact) lines.push('delete any corrupt file, and take a new backup');
       print({ backups: results }, asLines(lines));
       if (!isIntact) process.exitCode = EXIT.failed;
     });

@@ -34,6 +34,7 @@ vi.mock('@ringwatch/backup', async (original) => ({
   pruneBackups: async () => ({ removed: [], freedBytes: 0, otherClusters: {} }),
   deleteBackups: async () => ({ removed: [], freedBytes: 0, otherClusters: {} }),
   resolveCluster: async () => '',
+  readServer: async () => undefined,
   takeBackup: totals,
   restoreFrom: totals,
   exportReports: totals,
@@ -125,6 +126,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'store export': '@/out.csv',
   'store import': '@/out.csv',
   'store backup': '@/backup',
+  'store export-key': '- --data @',
   'store restore': '@/backup',
   'store backups list': '@/backups',
   'store backups verify': '@/backups',
@@ -175,6 +177,7 @@ for (const app of ['broker', 'config-sync', 'visualization-gateway'])
 writeFileSync(join(folder, 'dashboard.json'), '{"title":"A","panels":[{"type":"text"}]}');
 mkdirSync(join(folder, 'documents/brokers'), { recursive: true });
 writeFileSync(join(folder, 'documents/brokers/settings.json'), '{}');
+mkdirSync(join(folder, 'broker/raft'), { recursive: true });
 writeFileSync(join(folder, 'last-start.json'), '{"format":1,"unsaved":[]}');
 await writeRunningRecord(folder, { receiversFile: join(folder, 'receivers.yml') } as RunningRecord);
 afterAll(() => rmSync(folder, { recursive: true }));

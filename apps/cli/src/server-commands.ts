@@ -11,7 +11,7 @@ import { syncRuleFiles } from './launcher/prometheus-setup.ts';
 import { findDataFolder, requireRunningSystem } from './local-system.ts';
 
 /** The commands that use `--data` themselves. */
-export const FOLDER_COMMANDS = ['reload', 'install'];
+export const FOLDER_COMMANDS = ['reload', 'install', 'export-key'];
 
 export function addServerCommands(program: Command, { print }: CommandContext): void {
   const findFolder = (): string | undefined => findDataFolder(program.opts<{ data?: string }>().data);

@@ -1,8 +1,10 @@
-import { Controller } from '@nestjs/common';
+import { Controller, Inject } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { OPENAPI_ROUTE, Route, routesOfApp } from '@ringwatch/service/nest';
 import { BrokerStatus } from './broker-status.ts';
 import { statusAnswer, type StatusAnswer } from '../rest-schemas.ts';
+
+export const DATA_DIR = Symbol('DATA_DIR');
 
 /** Serves the broker's status and its OpenAPI document. */
 @Controller('api/v1')
@@ -12,6 +14,7 @@ export class StatusController {
   constructor(
     private readonly status: BrokerStatus,
     private readonly modules: ModulesContainer,
+    @Inject(DATA_DIR) private readonly dataDir: string,
   ) {}
 
   @Route({
@@ -22,8 +25,8 @@ export class StatusController {
     summary: 'Returns log, store and settings status',
     response: statusAnswer,
   })
-  read(): Promise<StatusAnswer> {
-    return this.status.readCurrent();
+  async read(): Promise<StatusAnswer> {
+    return { ...(await this.status.readCurrent()), dataDir: this.dataDir };
   }
 
   /** The module is loaded on demand, to save memory in an idle broker. */

@@ -194,14 +194,14 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       'Take a daily backup, and keep a week',
       'ringwatch store backup /mnt/backups --incremental --keep 7 --expect-every 1d',
     ],
-    [
-      'Back up a whole server, with its secrets',
-      'ringwatch store backup /mnt/backups --incremental --server-files',
-    ],
   ],
+  'store export-key': [['Export the recovery key', 'ringwatch store export-key recovery.key']],
   'store restore': [
     ['Restore the newest backup of a folder', 'ringwatch store restore /mnt/backups'],
-    ['Replace a lost server', 'ringwatch store restore /mnt/backups --server-files'],
+    [
+      'Replace a lost server',
+      'ringwatch store restore /mnt/backups --server-files --recovery-key recovery.key',
+    ],
     ['Restore deleted dashboards', 'ringwatch store restore /mnt/backups --only dashboards'],
   ],
   'store export': [

@@ -133,6 +133,7 @@ test('a restore that has failed must be repeated, and replaces the server in Con
   const readCluster = async () => (await fetch(`${ownConsul.url}/v1/kv/ringwatch/founding?raw`)).text();
   await own.start('--single', `--consul=${ownConsul.url}`);
   await own.addReports(3);
+  expect(await own.run('store', 'export-key', 'key')).toMatchObject({ code: 0 });
   expect(await own.run('store', 'backup', 'whole', '--server-files')).toMatchObject({ code: 0 });
   await expect.poll(readCluster, SOON).toContain('clusterId');
   const former = await readCluster();
@@ -141,7 +142,7 @@ test('a restore that has failed must be repeated, and replaces the server in Con
 
   const occupant = createServer().listen(own.portBase, '127.0.0.1');
   await once(occupant, 'listening');
-  const restore = () => own.run('store', 'restore', 'whole', '--server-files');
+  const restore = () => own.run('store', 'restore', 'whole', '--server-files', '--recovery-key', 'key');
   expect(await restore()).toMatchObject(outcome(69, 'To finish, run'));
   occupant.close();
   expect(await own.start()).toMatchObject(outcome(69, 'the restore is unfinished'));

@@ -110,12 +110,14 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces, which need root
       echo ${quoteShell(receivers)} > .ringwatch/receivers.yml
       echo ${quoteShell(RULES)} > drill.yml`);
     await ringwatch('rules import drill.yml');
-    await ringwatch('store backup --incremental backup --server-files');
+    await ringwatch('store export-key key');
+    await ringwatch('store backup --incremental backup');
     const backedUpSeconds = Math.floor(Date.now() / 1_000);
     const agentPid = await proxied.asRoot(AGENT_PID);
     await launcher.interrupt();
 
-    await server.asUser(`rm -r .ringwatch drill.yml && ${RINGWATCH} store restore backup --server-files`);
+    const restore = 'store restore backup --server-files --recovery-key key';
+    await server.asUser(`rm -r .ringwatch drill.yml && ${RINGWATCH} ${restore}`);
     await startServer('');
     for (const machine of [outdated, proxied, nvmUser]) await expectNewReports(machine);
     const history = `query 'last_over_time(load1[1h] @ ${backedUpSeconds})'`;

@@ -703,6 +703,8 @@ export interface BrokerResponses {
       readonly limit: "store" | "log" | "head" | "series" | "cpu" | "disk";
       readonly used: number;
     }>;
+    /** The absolute path of the broker's data directory */
+    readonly dataDir?: string;
     /** Present if --host-retention-ms is shorter than the history retention */
     readonly hostRetentionWarning?: string;
     /** Present while another ringwatch system writes the same Redis database */

@@ -208,6 +208,13 @@ export const CHECKS: readonly Check[] = [
     findAtStart: ({ brokers = [] }) => describeLongHolds(brokers),
   },
   {
+    id: 'recovery-key',
+    severity: 'warning',
+    title: 'recovery key not exported',
+    advice: 'The secrets in the backups would be lost with the server. Run `ringwatch store export-key`.',
+    find: ({ keyWarnings }) => keyWarnings,
+  },
+  {
     // The operator has chosen the value, and may keep it.
     id: 'host-retention',
     severity: 'notice',

@@ -69,6 +69,8 @@ export interface Evidence {
   readonly brokers?: readonly BrokerEvidence[];
   readonly gateways?: readonly ProcessEvidence[];
   readonly configSyncs?: readonly ProcessEvidence[];
+  /** About the recovery key. Only a command on the machine of `ringwatch start` has them. */
+  readonly keyWarnings?: readonly string[];
   /** The built-in alerts about ringwatch. */
   readonly alerts?: readonly FiringAlert[];
   /** The checks that fail according to the latest self-reports. */

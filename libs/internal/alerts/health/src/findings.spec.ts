@@ -35,6 +35,7 @@ const FAULTS: readonly (readonly [check: string, severity: string, Evidence])[] 
   ['gateway', 'warning', { gateways: [{ name: 'g', checks: { brokers: DEGRADED } }] }],
   ['gateway', 'warning', { gateways: [{ name: 'g', error: 'refused' }] }],
   ['clock-hold', 'warning', broker({ clock: { timeMs: 9, guardedMs: 0, hold: { remainingMs: 1 } } })],
+  ['recovery-key', 'warning', { keyWarnings: ['not exported'] }],
   ['host-retention', 'notice', broker({ status: { hostRetentionWarning: 'short' } })],
 ];
 

@@ -1,5 +1,6 @@
 /** `ringwatch store restore`: opens a plain or an incremental backup, and restores it where the flags say. */
 import { quoteShell } from '@ringwatch/kernel/text';
+import type { RecoveryKey } from '@ringwatch/launcher';
 import { readUnfinishedRestore, type BrokerApi } from '@ringwatch/operator-client';
 import { openBackup, partsIn } from './backup/backup-folder.ts';
 import {
@@ -14,6 +15,7 @@ import {
   restoreIncremental,
   type RestoredIncremental,
 } from './incremental/restore-incremental.ts';
+import { countServerFiles } from './server/encrypted-part.ts';
 import { restoreServer, type RestoredServer } from './server/restore-server.ts';
 import { SERVER_CONTENTS } from './server/server-part.ts';
 import { requireFreshFolder } from './server/write-server.ts';
@@ -28,7 +30,12 @@ export interface RestoreRequest extends Omit<RestoreOptions, 'send'>, S3Flags {
 
 export type RestoreTarget =
   | { readonly kind: 'system'; readonly broker: BrokerApi }
-  | { readonly kind: 'folder'; readonly data: string; readonly launcher: readonly string[] };
+  | {
+      readonly kind: 'folder';
+      readonly data: string;
+      readonly launcher: readonly string[];
+      readonly key: RecoveryKey | undefined;
+    };
 
 export type RestoreResult = Restored & Partial<RestoredIncremental & RestoredServer>;
 
@@ -78,8 +85,8 @@ async function withBackup<T>(
 }
 
 function describeOmission({ backup }: RestoreSource): string {
-  if (backup.parts?.server === undefined)
-    return `this backup has none of the server's ${SERVER_CONTENTS}; take backups with --server-files`;
+  if (countServerFiles(backup) === undefined)
+    return `this backup has none of the server's ${SERVER_CONTENTS}, which only a backup on the server has`;
   return `this restore omits the server's ${SERVER_CONTENTS}; --server-files restores them into a new folder`;
 }
 

@@ -4,19 +4,33 @@ export {
   folderRefusal,
   hasCluster,
   migrationRefusal,
+  readBrokerId,
   readsEmbedded,
 } from './folder/data-folder.ts';
 export { describeForgotten, readLastStart } from './folder/last-start.ts';
 export { recordStart } from './folder/record-start.ts';
+export {
+  adoptRecoveryKey,
+  describeUnexportedKey,
+  exportRecoveryKey,
+  markRecoveryKeyUsed,
+  openRecoveryKey,
+  readKeyState,
+  readRecoveryKey,
+  recoveryKeyIn,
+  type RecoveryKey,
+} from './folder/recovery-key.ts';
 export {
   findDistrust,
   readRunningRecord,
   writeRunningRecord,
   type RunningRecord,
 } from './folder/running-record.ts';
+export { findServerFolder } from './folder/server-folder.ts';
 export { recordSingle } from './folder/single-marker.ts';
 export { checkRestore } from './folder/unfinished-restore.ts';
 export { createWatchedFiles, receiversFileIn, targetsFileIn } from './folder/watched-files.ts';
+export { formatAdvertise } from './listen/listen-option.ts';
 export { readListenRecord } from './listen/listen-record.ts';
 export { getJson, type GetJson } from './local-json.ts';
 export { standardBrokerPorts } from './ports.ts';

@@ -5,7 +5,7 @@
 import { createReadStream } from 'node:fs';
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { makePrivateFolder } from '@ringwatch/kernel/system';
+import { makePrivateFolder, MOUNT_ENTRY } from '@ringwatch/kernel/system';
 import { EXIT, Failure, type Retention } from '@ringwatch/operator-client';
 import { verifyFile, type BackupFile, type PartFile, type PartStore } from './part-files.ts';
 
@@ -32,8 +32,13 @@ export interface Backup {
     readonly metadata?: readonly PartFile[];
     readonly silences?: readonly PartFile[];
     readonly retirements?: readonly PartFile[];
+    /** The server's files, encrypted for {@link Backup.recipient}. */
+    readonly secrets?: readonly PartFile[];
+    /** The same without encryption, as release 0.5.0 has written them. */
     readonly server?: readonly PartFile[];
   };
+  /** The public half of the recovery key. */
+  readonly recipient?: string | undefined;
 }
 
 /**
@@ -44,8 +49,6 @@ export const BACKUP_VERSIONS = { withoutSamples: 2, withSamples: 3, withSampleRo
 const VERSION_MAX = BACKUP_VERSIONS.withSampleRollups;
 const INDEX = 'backup.json';
 const FILE_OPTIONS = { flush: true, mode: 0o600 };
-/** The root of a new file system has this folder. */
-export const MOUNT_ENTRY = 'lost+found';
 
 /** @throws {Failure} when `folder` is not empty. */
 export async function createBackupFolder(folder: string): Promise<void> {

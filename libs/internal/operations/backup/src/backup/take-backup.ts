@@ -3,6 +3,7 @@ import { BrokerQueries } from '@ringwatch/broker-client';
 import type { GetLatestReply } from '@ringwatch/contracts';
 import type { BlockOrigin, RangeSeconds } from '@ringwatch/history-blocks';
 import { compileGlob } from '@ringwatch/kernel';
+import { describeUnexportedKey, markRecoveryKeyUsed, readKeyState } from '@ringwatch/launcher';
 import { reportsOfResponse, encodeJsonReport, type Report } from '@ringwatch/metrics';
 import {
   BackupRoutes,
@@ -15,8 +16,8 @@ import {
   type HostRollups,
   type SystemDescription,
 } from '@ringwatch/operator-client';
+import { writeSecrets } from '../server/encrypted-part.ts';
 import type { ServerCopy } from '../server/read-server.ts';
-import { encodeServer } from '../server/server-part.ts';
 import type { GapList } from '../transfer/gap-list.ts';
 import { findHeldHistory } from '../transfer/held-history.ts';
 import type { ExportSelection } from '../transfer/host-export.ts';
@@ -32,7 +33,7 @@ import { RollupReader } from './rollup-reader.ts';
 export interface BackupOptions extends ConfigurationFlags {
   /** Glob of host ids. */
   readonly hosts: string;
-  /** Set by `--server-files`. */
+  /** Set on the machine of `ringwatch start`. */
   readonly server?: ServerCopy | undefined;
   /** Receives progress and gaps. */
   readonly log: (line: string) => void;
@@ -83,7 +84,7 @@ export async function writeParts(
     await source.checkClock(system);
     const configuration = await writePart(store, 'configuration', source.configuration(system));
     const silences = await writePart(store, 'silences', source.silences(system));
-    const server = await writePart(store, 'server', source.server());
+    const secrets = await source.writeServer(store);
     const retirements = await writePart(store, 'retirements', source.retirements());
     const hostFiles = await writePart(store, 'hosts', source.hosts());
     const stored = new StoredReports(queries, select('reported'), log);
@@ -128,8 +129,9 @@ export async function writeParts(
         ...(hasSampleRollups && { sampleRollups }),
         ...(system !== undefined && { silences }),
         ...(retirements.length > 0 && { retirements }),
-        ...(server.length > 0 && { server }),
+        ...(secrets.length > 0 && { secrets }),
       },
+      recipient: options.server?.recipient,
     };
   } finally {
     queries.close();
@@ -192,12 +194,18 @@ class BackupSource {
     }
   }
 
-  async *server(): AsyncGenerator<string[]> {
+  async writeServer(store: PartStore): Promise<PartFile[]> {
     const { server, log } = this.#options;
-    if (server === undefined) return;
+    if (server === undefined) return [];
     for (const warning of server.warnings) log(`warning: ${warning}`);
     for (const gap of server.gaps) this.#addGap(gap);
-    yield encodeServer(server);
+    if (server.recipient === undefined) return [];
+    const files = await writeSecrets(store, server, server.recipient);
+    const { data } = server.layout;
+    if (readKeyState(data) !== 'exported') log(`warning: ${describeUnexportedKey(data)}`);
+    // The folder may be read-only for this command, which has then warned by itself.
+    await markRecoveryKeyUsed(data).catch(() => undefined);
+    return files;
   }
 
   retirements(): AsyncGenerator<string[]> {

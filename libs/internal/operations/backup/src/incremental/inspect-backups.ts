@@ -1,8 +1,10 @@
 /** `ringwatch store backups list` and `verify`. Neither writes to the repository. */
 import { isCorruption } from '@ringwatch/history-blocks';
+import type { RecoveryKey } from '@ringwatch/launcher';
 import { Failure, formatBar, throttleProgress } from '@ringwatch/operator-client';
 import { filesOf } from '../backup/backup-folder.ts';
 import { verifyFile } from '../backup/part-files.ts';
+import { countServerFiles, readServerPart } from '../server/encrypted-part.ts';
 import type { BackupBlock, Manifest } from './manifest.ts';
 import { blockNameOf, type Repository, type StoredBackup } from './repository.ts';
 
@@ -21,7 +23,7 @@ export interface BackupSummary {
   readonly documents: number;
   readonly silences: number;
   readonly retirements: number;
-  /** The files that `--server-files` has added. */
+  /** The files of `ringwatch start`. */
   readonly serverFiles: number;
   /** One sentence for each gap. */
   readonly lacks: readonly string[];
@@ -36,7 +38,7 @@ export interface Verification {
 export function summarise(id: string, { clusterId, blocks, copiedBytes, index }: Manifest): BackupSummary {
   const { time, reports, samples = 0, parts, lacks } = index;
   const partBytes = filesOf(index).reduce((sum, { bytes }) => sum + bytes, 0);
-  const count = (part: 'configuration' | 'silences' | 'retirements' | 'server'): number =>
+  const count = (part: 'configuration' | 'silences' | 'retirements'): number =>
     (parts?.[part] ?? []).reduce((sum, { lines }) => sum + lines, 0);
   return {
     id,
@@ -50,8 +52,7 @@ export function summarise(id: string, { clusterId, blocks, copiedBytes, index }:
     documents: count('configuration'),
     silences: count('silences'),
     retirements: count('retirements'),
-    // The first line has the layout.
-    serverFiles: Math.max(0, count('server') - 1),
+    serverFiles: countServerFiles(index) ?? 0,
     lacks,
   };
 }
@@ -72,11 +73,15 @@ export async function listBackups(
   return { backups, problems };
 }
 
-/** Checks every byte of the backup `id`, or of all backups. A shared block is read once. */
+/**
+ * Checks every byte of the backup `id`, or of all backups. A shared block is read once.
+ * @param key must open each backup that has encrypted files.
+ */
 export async function verifyBackups(
   repository: Repository,
   id: string | undefined,
   log: (line: string) => void,
+  key?: RecoveryKey,
 ): Promise<Verification[]> {
   const backups = await repository.findBackups(id);
   const inventory = await repository.listData();
@@ -90,6 +95,8 @@ export async function verifyBackups(
     const problems: string[] = [];
     for (const file of filesOf(index))
       problems.push(...(await problemsOf(verifyFile(repository.partsOf(backup.id), file))));
+    if (key !== undefined && index.parts?.secrets !== undefined && problems.length === 0)
+      problems.push(...(await problemsOf(readServerPart(repository.partsOf(backup.id), index, key))));
     for (const [done, block] of blocks.entries()) {
       const status = `${formatBar(done / blocks.length)} of ${backup.id}`;
       const found = problemsByBlock.get(blockNameOf(block)) ?? (await problemsOf(verifyBlock(block, status)));
@@ -106,7 +113,7 @@ export async function verifyBackups(
   return results;
 }
 
-function problemsOf(check: Promise<void>): Promise<string[]> {
+function problemsOf(check: Promise<unknown>): Promise<string[]> {
   return check.then(
     () => [],
     (error: unknown) => [describeProblem(error)],

@@ -69,6 +69,7 @@ const manifest = z.object({
     files: z.array(file.extend({ reports: count })),
     retention: z.array(z.object({ hosts: z.string(), keptMs: z.number() })).optional(),
     parts: z.object({ hosts: part, rollups: part, configuration: part }).catchall(part),
+    recipient: z.string().optional(),
   }),
 });
 

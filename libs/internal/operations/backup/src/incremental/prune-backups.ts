@@ -7,6 +7,7 @@
  * 4. One pruning removes the backups of one cluster. The other clusters may be lost, and wait for a restore.
  */
 import { EXIT, Failure } from '@ringwatch/operator-client';
+import { countServerFiles } from '../server/encrypted-part.ts';
 import { listBackups } from './inspect-backups.ts';
 import { Lease } from './lease.ts';
 import { findMissing, objectsOf, type Repository } from './repository.ts';
@@ -26,13 +27,15 @@ interface Candidate {
   readonly id: string;
   readonly clusterId: string;
   readonly isComplete: boolean;
+  readonly hasServer: boolean;
 }
 
 /** Receives all backups, newest first. @returns the ids to remove, oldest first. */
 type Selector = (backups: readonly Candidate[]) => Pick<Pruned, 'removed' | 'otherClusters'>;
 
 /**
- * Keeps a cluster's newest `keep` backups and, unless `keep` is 0, its newest complete backup.
+ * Keeps a cluster's newest `keep` backups and, unless `keep` is 0, its newest complete backup and its
+ * newest backup of the whole server, which a backup from another machine cannot replace.
  * @param clusterId default: the cluster of the newest backup.
  */
 export function pruneBackups(
@@ -62,12 +65,14 @@ function selectOld(backups: readonly Candidate[], keep: number, given?: string):
   const others = new Map<string, number>();
   let kept = 0;
   let needsComplete = keep > 0;
-  for (const { id, clusterId, isComplete } of backups) {
+  let needsServer = keep > 0;
+  for (const { id, clusterId, isComplete, hasServer } of backups) {
     if (clusterId !== prunedCluster) {
       others.set(clusterId, (others.get(clusterId) ?? 0) + 1);
-    } else if (kept < keep || (isComplete && needsComplete)) {
+    } else if (kept < keep || (isComplete && needsComplete) || (hasServer && needsServer)) {
       kept++;
       if (isComplete) needsComplete = false;
+      if (hasServer) needsServer = false;
     } else {
       removed.unshift(id);
     }
@@ -132,7 +137,8 @@ async function prune(
     const manifest = await repository.readManifest(backup);
     const isComplete =
       manifest.index.lacks.length === 0 && findMissing(backup.id, manifest, inventory) === undefined;
-    candidates.push({ id: backup.id, clusterId: manifest.clusterId, isComplete });
+    const hasServer = countServerFiles(manifest.index) !== undefined;
+    candidates.push({ id: backup.id, clusterId: manifest.clusterId, isComplete, hasServer });
   }
   const { removed, otherClusters } = select(candidates);
   const unused = new Map(isDeferred ? [] : inventory);

@@ -60,6 +60,14 @@ test('pruning keeps the newest complete backup and foreign files, and a dry run 
   expect(objects.has('blocks/notes.txt')).toBe(true);
 });
 
+test('pruning keeps the newest backup of the whole server', async () => {
+  const { repository, cluster, ids, editNewest } = await createRepository(2);
+  editNewest(({ index }) => ({ index: { ...index, parts: { ...index.parts!, secrets: [] } } }));
+  const { id } = await writeBackup(repository, cluster, ignore);
+  await writeBackup(repository, cluster, ignore);
+  expect((await pruneBackups(repository, 1)).removed).toEqual([ids[0], id]);
+});
+
 test('a deletion by id leaves the other backups intact, and a dry run keeps all', async () => {
   const { objects, repository, ids } = await createRepository(3);
   const named = ids.slice(1);

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
+import { findServerFolder, openRecoveryKey, readBrokerId } from '@ringwatch/launcher';
 import { EXIT, Failure, tryParseJson, type BrokerApi } from '@ringwatch/operator-client';
 import { expandFiles } from '@ringwatch/scrape/prometheus';
 import { findReferences } from './file-references.ts';
@@ -15,10 +16,22 @@ import {
   type Syntax,
 } from './server-part.ts';
 
-export interface ServerCopy extends Server {
+export interface FolderCopy extends Server {
   /** One phrase for each file that exists and was not read. */
   readonly gaps: readonly string[];
   readonly warnings: readonly string[];
+}
+
+export interface ServerCopy extends FolderCopy {
+  /** The public half of the folder's recovery key. Undefined if it is unusable, which is a gap. */
+  readonly recipient: string | undefined;
+}
+
+export interface ServerRequest {
+  /** The data folder that the command has found. */
+  readonly nearest: string | undefined;
+  /** Set by `--server-files`. */
+  readonly isRequired: boolean;
 }
 
 /** A data folder's other files belong to its processes and its stores, which a restore replaces. */
@@ -31,22 +44,37 @@ const OWN_FILES: readonly (readonly [string, Syntax?])[] = [
 ];
 const BROKER_FOLDER = /^broker(-\d)?$/;
 
-/** @throws {Failure} unless `folder` is the data folder of the system of `broker`. */
-export async function readServer(broker: BrokerApi, folder: string): Promise<ServerCopy> {
-  const data = resolve(folder);
-  const { members } = await broker.cluster();
-  const { brokerId } = readJson<{ brokerId: string }>(join(data, 'broker', 'cluster.json'));
-  if (!members.some(({ id }) => id === brokerId)) {
+/**
+ * Returns undefined unless `ringwatch start` runs the system of `broker` on this machine.
+ * @throws {Failure} instead, if the files are required.
+ */
+export async function readServer(
+  broker: BrokerApi,
+  { nearest, isRequired }: ServerRequest,
+): Promise<ServerCopy | undefined> {
+  const cluster = await broker.cluster();
+  let data = findServerFolder(cluster, await broker.status(), nearest);
+  if (data === undefined && !isRequired) return undefined;
+  // The launcher of a mounted folder may run in another container, where its record cannot be verified.
+  data ??= resolve(nearest ?? '.ringwatch');
+  const brokerId = readBrokerId(data);
+  if (!cluster.members.some(({ id }) => id === brokerId)) {
     const cause = brokerId === undefined ? 'is not a readable data folder' : 'belongs to another system';
     const remedy =
       'run the command on the server, as the user of ringwatch start, and name its folder with --data';
     throw new Failure(`cannot back up the server's files: ${data} ${cause}; ${remedy}`, EXIT.usage);
   }
-  return readDataFolder(data, broker.endpoint.url.startsWith('https:'));
+  const copy = await readDataFolder(data, broker.endpoint.url.startsWith('https:'));
+  try {
+    return { ...copy, recipient: (await openRecoveryKey(data)).recipient };
+  } catch (error) {
+    // The history is still worth a backup.
+    return { ...copy, recipient: undefined, gaps: [`the server's files: ${toFault(error).detail}`] };
+  }
 }
 
 /** @param isListening whether the system runs with `--listen`. */
-export async function readDataFolder(data: string, isListening: boolean): Promise<ServerCopy> {
+export async function readDataFolder(data: string, isListening: boolean): Promise<FolderCopy> {
   const collector = new FileCollector();
   await collector.addFolder(join(data, 'secrets'));
   for (const [name, syntax] of OWN_FILES) await collector.add(join(data, name), syntax);
@@ -57,12 +85,12 @@ export async function readDataFolder(data: string, isListening: boolean): Promis
     layout: readLayout(data, unsaved?.includes('listen') ?? isListening),
     files: [...collector.files.values()],
     gaps: collector.gaps,
-    warnings: lacking === '' ? [] : [`the backup lacks unsaved settings: ${lacking}; start once with --save`],
+    warnings: lacking === '' ? [] : [`the backup lacks unsaved settings: ${lacking}; start once with them`],
   };
 }
 
 function readLayout(data: string, includesListen: boolean): ServerLayout {
-  const { address, publicHost } = readJson<{ address: string; publicHost: string }>(
+  const { address, publicHost, publicPorts } = readJson<NonNullable<ServerLayout['listen']>>(
     join(data, 'listen.json'),
   );
   const hasListen = includesListen && address !== undefined && publicHost !== undefined;
@@ -71,7 +99,7 @@ function readLayout(data: string, includesListen: boolean): ServerLayout {
     brokers: readdirSync(data).filter((name) => BROKER_FOLDER.test(name)).length,
     isSingle: existsSync(join(data, 'single')),
     services: readJson<{ mode: string }>(join(data, 'services', 'state.json')).mode,
-    listen: hasListen ? { address, publicHost } : undefined,
+    listen: hasListen ? { address, publicHost, publicPorts } : undefined,
   };
 }
 

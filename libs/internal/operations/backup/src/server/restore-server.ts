@@ -2,21 +2,28 @@
  * `ringwatch store restore --server-files`. The files go first, because they decide the server's stores and
  * listeners. The server then runs until the rest is restored, so its agents reconnect meanwhile.
  */
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
 import { quoteShell } from '@ringwatch/kernel/text';
 import {
-  EXIT,
+  adoptRecoveryKey,
+  formatAdvertise,
+  readRecoveryKey,
+  recoveryKeyIn,
+  type RecoveryKey,
+} from '@ringwatch/launcher';
+import {
   Failure,
   markRestoreFinished,
   markRestoreUnfinished,
   readUnfinishedRestore,
   type BrokerApi,
 } from '@ringwatch/operator-client';
-import { readWholePart } from '../backup/part-files.ts';
 import type { Restored, RestoreSource } from '../backup/restore-backup.ts';
+import { readServerPart } from './encrypted-part.ts';
 import { withLaunchedServer } from './launched-server.ts';
-import { decodeServer, SERVER_CONTENTS, type ServerLayout } from './server-part.ts';
+import { SERVER_CONTENTS, type ServerLayout } from './server-part.ts';
 import { writeServer } from './write-server.ts';
 
 export interface ServerRestoreOptions {
@@ -24,6 +31,7 @@ export interface ServerRestoreOptions {
   readonly data: string;
   /** The program and the arguments that run `ringwatch start`. */
   readonly launcher: readonly string[];
+  readonly key: RecoveryKey | undefined;
   /** The command that repeats this restore. */
   readonly resumeCommand: string;
   /** Restores all other parts. */
@@ -35,27 +43,21 @@ export interface RestoredServer extends Restored {
   readonly server: { readonly data: string; readonly files: number };
 }
 
-/** @throws {Failure} before any write if the backup has no server files, or the folder is not fresh. */
+/** @throws {Failure} before any write if the server's files are unreadable, or the folder is not fresh. */
 export async function restoreServer(
   { backup, store }: RestoreSource,
-  { data: folder, launcher, resumeCommand, restore, log }: ServerRestoreOptions,
+  { data: folder, launcher, key: given, resumeCommand, restore, log }: ServerRestoreOptions,
 ): Promise<RestoredServer> {
-  if (backup.parts?.server === undefined) {
-    const remedy = 'use a backup that was taken with --server-files, or omit that flag';
-    throw new Failure(
-      `cannot restore the server: the backup has no ${SERVER_CONTENTS}; ${remedy}`,
-      EXIT.usage,
-    );
-  }
-  const server = decodeServer(await readWholePart(store, backup.parts.server));
   const data = resolve(folder);
   const isResumed = readUnfinishedRestore(data) !== undefined;
+  const hasOwnKey = isResumed && existsSync(recoveryKeyIn(data));
+  const key = given ?? (hasOwnKey ? await readRecoveryKey(recoveryKeyIn(data)) : undefined);
+  const server = await readServerPart(store, backup, key);
   const { files, notes } = isResumed ? { files: 0, notes: [] } : await writeServer(server, data);
+  if (given !== undefined) await adoptRecoveryKey(data, given);
   for (const note of notes) log(note);
   const flags = ['--data', data, ...toStartFlags(server.layout)];
-  const start = ['ringwatch', 'start', ...flags.filter((flag) => flag !== '--save'), '--save']
-    .map(quoteShell)
-    .join(' ');
+  const start = ['ringwatch', 'start', ...flags].map(quoteShell).join(' ');
   const remedy = [
     `${data} has the server's ${SERVER_CONTENTS}, but not all history and configuration. To finish, run:`,
     `  ${resumeCommand}`,
@@ -79,6 +81,7 @@ function toStartFlags({ brokers, isSingle, services, listen }: ServerLayout): st
   const flags = isSingle ? ['--single'] : ['--brokers', String(brokers)];
   if (services !== undefined) flags.push('--with-services', services);
   if (listen === undefined) return flags;
-  if (listen.publicHost !== listen.address) flags.push('--advertise', listen.publicHost);
-  return [...flags, '--listen', listen.address, '--save'];
+  const advertised = formatAdvertise(listen);
+  if (advertised !== listen.address) flags.push('--advertise', advertised);
+  return [...flags, '--listen', listen.address];
 }

@@ -1,4 +1,4 @@
-/** The lines of the part `server`, described in docs/internals/formats/backup.md. */
+/** The lines of the parts `secrets` and `server`, described in docs/internals/formats/backup.md. */
 import { isAbsolute, normalize } from 'node:path';
 import { Failure } from '@ringwatch/operator-client';
 import { z } from 'zod';
@@ -17,7 +17,13 @@ const layout = z.object({
   brokers: z.int().min(1),
   isSingle: z.boolean(),
   services: flagValue.optional(),
-  listen: z.object({ address: flagValue, publicHost: flagValue }).optional(),
+  listen: z
+    .object({
+      address: flagValue,
+      publicHost: flagValue,
+      publicPorts: z.array(z.int()).readonly().optional(),
+    })
+    .optional(),
 });
 
 const file = z.object({

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
+import { MOUNT_ENTRY } from '@ringwatch/kernel/system';
 import { EXIT, Failure } from '@ringwatch/operator-client';
 import { expandFiles } from '@ringwatch/scrape/prometheus';
-import { MOUNT_ENTRY } from '../backup/backup-folder.ts';
 import { rewriteReferences } from './file-references.ts';
 import type { Server } from './server-part.ts';
 

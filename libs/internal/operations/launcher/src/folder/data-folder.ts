@@ -109,7 +109,12 @@ export function readClusterId(folder: string): string | undefined {
   return readBrokerFile(folder, 'cluster.json')?.founding?.clusterId;
 }
 
+export function readBrokerId(folder: string): string | undefined {
+  return readBrokerFile(folder, 'cluster.json')?.brokerId;
+}
+
 interface BrokerFile {
+  readonly brokerId?: string;
   readonly phase?: string;
   readonly founding?: { readonly clusterId?: string };
 }

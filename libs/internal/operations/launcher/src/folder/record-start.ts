@@ -5,6 +5,7 @@ import type { Endpoints } from '../endpoints.ts';
 import { writeLastStart } from './last-start.ts';
 import type { SecuredSystem } from '../listen/secured-system.ts';
 import { brokerNames } from '../ports.ts';
+import { ensureRecoveryKey } from './recovery-key.ts';
 import { writeRunningRecord } from './running-record.ts';
 import { recordExternalServers } from '../services/services-option.ts';
 import { saveSettings } from '../settings/save-settings.ts';
@@ -37,6 +38,7 @@ export async function recordStart(given: StartOptions, system: StartedSystem): P
       skipsUnsupportedJobs,
       agent: identifyProcess(pidOf('agent') ?? 0),
     });
+    await ensureRecoveryKey(data);
   } catch (error) {
     lines.push(`warning: cannot record this start in ${data}: ${toFault(error).detail}`);
   }

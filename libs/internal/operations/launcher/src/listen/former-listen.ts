@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { quoteShell } from '@ringwatch/kernel/text';
+import { formatAdvertise } from './listen-option.ts';
 import { findMove, readListenRecord } from './listen-record.ts';
 import type { Endpoints } from '../endpoints.ts';
 import type { StartOptions } from '../start-options.ts';
@@ -15,8 +16,10 @@ export function describeFormerListen(
   // With these variables, the operator may admit the same agents by hand.
   const isOpenedByHand = Boolean(env['RINGWATCH_LISTEN'] && env['RINGWATCH_ACCESS']);
   if (listen !== undefined || isOpenedByHand || !existsSync(accessFile)) return undefined;
-  const { address = 'ADDRESS', publicHost = address } = readListenRecord(data) ?? {};
-  const advertise = publicHost === address ? '' : ` --advertise ${quoteShell(publicHost)}`;
+  const former = readListenRecord(data) ?? { address: 'ADDRESS', publicHost: 'ADDRESS' };
+  const { address } = former;
+  const advertised = formatAdvertise(former);
+  const advertise = advertised === address ? '' : ` --advertise ${quoteShell(advertised)}`;
   return JSON.stringify({ accessFile, flags: `--listen ${quoteShell(address)}${advertise}` });
 }
 

@@ -106,7 +106,7 @@ async function checkOwner({ redis, data }: StartOptions): Promise<string[]> {
   return [
     `${address} has the history of another data folder, which this new system serves too. That folder had ` +
       'the receivers, and the secrets that joined machines trust. To replace a lost server, stop this ' +
-      `system, delete ${data}, and run "ringwatch store restore BACKUP --server-files"`,
+      `system, delete ${data}, and run "ringwatch store restore BACKUP --server-files --recovery-key FILE"`,
   ];
 }
 
