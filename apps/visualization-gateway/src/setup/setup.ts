@@ -82,7 +82,7 @@ export class Setup {
     if (fault !== undefined)
       throw access.refusal(headers, 'report', this.clients.addressOf(request)) ?? fault;
     checkJoinRole(access.identify(headers).role);
-    return enrolment.enrol(extractToken(headers.authorization), body, (hostId) => this.#hasData(hostId));
+    return enrolment.enrol(extractToken(headers.authorization), body, (hostId) => this.#findLatestMs(hostId));
   }
 
   async #describeLauncher(): Promise<SetupResponse['launcher']> {
@@ -111,12 +111,12 @@ export class Setup {
     }
   }
 
-  async #hasData(hostId: string): Promise<boolean> {
+  async #findLatestMs(hostId: string): Promise<number | undefined> {
     try {
-      await this.brokers.getHost({ hostId });
-      return true;
+      const { latestTimestamp } = await this.brokers.getHost({ hostId });
+      return latestTimestamp * 1_000;
     } catch (error) {
-      if (toFault(error).code === 'not_found') return false;
+      if (toFault(error).code === 'not_found') return undefined;
       throw error;
     }
   }

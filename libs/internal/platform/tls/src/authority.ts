@@ -28,7 +28,7 @@ import {
 } from '@peculiar/x509';
 import { Fault, stripBrackets } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
-import { readPem, type CertificateTexts } from './certificate-set.ts';
+import { BACKDATE_MS, readPem, type CertificateTexts } from './certificate-set.ts';
 import { CERTIFICATE_FILES } from './certificates.ts';
 import { hostLimitUris } from './host-limit.ts';
 import { ALGORITHM, pemOf, serialNumber } from './key-material.ts';
@@ -40,8 +40,6 @@ const AUTHORITY_DAYS = 3_650;
 /** A system that receives the CA's certificate today can run unattended for five years. */
 const AUTHORITY_REMAINING_DAYS_MIN = 1_830;
 const DAY_MS = 86_400_000;
-/** Certificates are backdated by this much to tolerate clock skew. */
-const BACKDATE_MS = 3_600_000;
 const KEY_NAME = 'ca-key.pem';
 /** The CA's next key, during a rotation. */
 const NEXT_KEY_NAME = 'next-key.pem';

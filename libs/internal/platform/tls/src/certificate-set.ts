@@ -13,6 +13,9 @@ import { toFault } from '@ringwatch/kernel';
 import { unusable, verifyChain } from './certificate-chain.ts';
 import { addressesIn, memberIn, type TlsMember } from './tls-member.ts';
 
+/** Certificates are backdated by this much to tolerate clock skew. */
+export const BACKDATE_MS = 3_600_000;
+
 /** PEM. */
 export interface CertificateTexts {
   /** The trusted CAs. There are several during a CA rotation. */

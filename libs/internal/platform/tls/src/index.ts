@@ -1,5 +1,10 @@
 export { CERTIFICATE_FILES, Certificates } from './certificates.ts';
-export { checkCertificates, type CertificateSet, type CertificateTexts } from './certificate-set.ts';
+export {
+  BACKDATE_MS,
+  checkCertificates,
+  type CertificateSet,
+  type CertificateTexts,
+} from './certificate-set.ts';
 export { trustMachineCas } from './default-cas.ts';
 export { hostLimitIn } from './host-limit.ts';
 export {

@@ -45,8 +45,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const joinAs = (hostId: string | undefined, authority = rootCertificates[0]!) =>
-  obtainToken({ client: server, paths, authority, hostId, joinToken: JOIN_TOKEN, clock });
+const joinAs = (hostId: string | undefined, authority = rootCertificates[0]!, replaces = false) =>
+  obtainToken({ client: server, paths, authority, hostId, joinToken: JOIN_TOKEN, replaces, clock });
 const readTokenHost = (): string | undefined =>
   server.hosts.get(parseToken(readFileSync(paths.token, 'utf8').trim())?.id ?? '');
 
@@ -82,3 +82,23 @@ test('a server of another CA receives no saved token', async () => {
   await joinAs('web-1', rootCertificates[1]);
   expect(server.presented).toEqual([]);
 });
+
+test.each(['refusal', 'lost response'] as const)(
+  '--replace moves an agent to another server, and a %s leaves its credentials',
+  async (failure) => {
+    await joinAs('web-1');
+    writeFileSync(paths.config, '');
+    const readCredentials = () => [paths.token, paths.authority].map((path) => readFileSync(path, 'utf8'));
+    const before = readCredentials();
+    server = new MemoryServer();
+    await expect(joinAs('web-1', rootCertificates[1])).rejects.toThrow('repeat the command with --replace');
+    server.failure = failure;
+    await expect(joinAs('web-1', rootCertificates[1], true)).rejects.toThrow(failure);
+    expect(readCredentials()).toEqual(before);
+    server.failure = undefined;
+    expect(await joinAs('web-1', rootCertificates[1], true)).toMatchObject({ hasNewToken: true });
+    expect(readTokenHost()).toBe('web-1');
+    expect(server.presented).not.toContain(before[0]!.trim());
+    expect(await joinAs(undefined, rootCertificates[1])).toMatchObject({ hasNewToken: false });
+  },
+);

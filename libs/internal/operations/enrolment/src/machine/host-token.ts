@@ -5,14 +5,23 @@
  *    the previous token only after the server has accepted it.
  * 2. A saved token is sent only to a server of the CA that it was saved with.
  * 3. A machine whose token works for the wanted host id keeps it, and needs no join token.
+ * 4. The credentials for another server are replaced only after this server has admitted the machine.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { dirname } from 'node:path';
 import { createTokenRule, formatToken, parseToken, TOKEN_BYTES, type TokenParts } from '@ringwatch/access';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import { checkJoinableId, JOIN_TOKEN_VARIABLE, type HostGrant } from '../join-protocol.ts';
-import { readIfPresent, trustsKey, updateAuthority, writePrivate, type AgentPaths } from './agent-files.ts';
+import {
+  pathsIn,
+  readIfPresent,
+  trustsKey,
+  updateAuthority,
+  writePrivate,
+  type AgentPaths,
+} from './agent-files.ts';
 import type { JoinClient } from './join-client.ts';
 
 /** Brokers read the access rules every second. */
@@ -32,6 +41,8 @@ export interface TokenRequest {
   /** Default: the id of the saved token, or else the host name. */
   readonly hostId: string | undefined;
   readonly joinToken: string | undefined;
+  /** Whether the agent may leave another server. */
+  readonly replaces: boolean;
   readonly clock: Clock;
 }
 
@@ -44,11 +55,7 @@ export async function obtainToken(request: TokenRequest): Promise<Admission> {
   const { client, paths, authority, hostId } = request;
   const pending = `${paths.token}.pending`;
   if (!trustsKey(readIfPresent(paths.authority), authority)) {
-    if (existsSync(paths.config)) {
-      const remedy = 'stop that agent, and delete the file';
-      const detail = `${paths.config} belongs to an agent of another server; ${remedy}`;
-      throw new Fault('failed_precondition', detail, { reason: 'already_joined' });
-    }
+    if (existsSync(paths.config)) return changeServer(request);
     // In this order, an interruption cannot leave an earlier token beside a new CA.
     for (const path of [paths.token, pending, paths.authority]) rmSync(path, { force: true });
   }
@@ -63,6 +70,24 @@ export async function obtainToken(request: TokenRequest): Promise<Admission> {
   const grant = await enrol(request, pending);
   renameSync(pending, paths.token);
   return { ...grant, hasNewToken: true };
+}
+
+async function changeServer(request: TokenRequest): Promise<Admission> {
+  const { paths, authority, replaces } = request;
+  if (!replaces) {
+    const detail =
+      `${paths.config} belongs to an agent of another server, or of this one before it lost its secrets; ` +
+      'to move the agent with its id and its flags, repeat the command with --replace';
+    throw new Fault('failed_precondition', detail, { reason: 'already_joined' });
+  }
+  const staging = pathsIn(`${paths.token}.staged`);
+  const admission = await obtainToken({ ...request, paths: staging });
+  // Until the new CA is in place, a repeated join finds the staged token, and sends no other.
+  for (const path of [paths.authority, `${paths.token}.pending`]) rmSync(path, { force: true });
+  await writePrivate(paths.token, readFileSync(staging.token, 'utf8'));
+  await writePrivate(paths.authority, authority);
+  rmSync(dirname(staging.token), { recursive: true });
+  return { ...admission, hasNewToken: true };
 }
 
 async function enrol(request: TokenRequest, tokenFile: string): Promise<HostGrant> {

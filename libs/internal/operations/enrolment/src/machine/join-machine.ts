@@ -107,12 +107,14 @@ async function configureAgent(
     authority,
     hostId: options.hostId ?? saved['hostId']?.[0],
     joinToken: options.token,
+    replaces: options.replaces,
     clock,
   });
   const { hostId, brokers, hasNewToken } = admission;
   const proxy = findProxy(url, { ...proxyVariables, url: proxyVariables.url || readSavedProxy(saved) });
   const forwarded = await findForwardedBrokers(saved['brokers'] ?? [], brokers, proxy, authority);
-  const ownBrokers = forwarded ?? findOwnBrokers(previous, saved);
+  // The operator's addresses of a former server stay only if they work.
+  const ownBrokers = forwarded ?? (options.replaces ? undefined : findOwnBrokers(previous, saved));
   const route = await chooseRoute(ownBrokers ?? brokers, proxy);
   if (route.proxy !== undefined) await writePrivate(paths.proxy, `${route.proxy.href}\n`);
   const isPortTaken = previous === undefined && (await isReachable(AGENT_HTTP_ADDRESS));

@@ -21,6 +21,7 @@ Enrols this machine at the ringwatch server of URL, installs the agent and start
   --systemd          install and start the service ringwatch-agent; needs root
   --dir DIR          without --systemd, the agent's folder (default: ~/.local/share/ringwatch-agent)
   --no-start         do not start the agent
+  --replace          move an agent that has joined another server, or one with other secrets
   --allow-downgrade  replace an installed agent even if it is newer
 
 The join and the agent use the proxy in HTTPS_PROXY, unless NO_PROXY has the server.
@@ -42,6 +43,7 @@ export interface JoinOptions {
   /** For a systemd service, the default folders in which the agent may have run in a terminal before. */
   readonly trialFolders: readonly string[];
   readonly starts: boolean;
+  readonly replaces: boolean;
   readonly allowsDowngrade: boolean;
 }
 
@@ -70,6 +72,7 @@ export function parseJoinOptions(args: readonly string[], env: NodeJS.ProcessEnv
     folder: isService ? undefined : resolve(values.dir ?? ownFolder),
     trialFolders: isService ? [ownFolder, ...listSudoFolders(env['SUDO_USER'])] : [],
     starts: values['no-start'] !== true,
+    replaces: values.replace === true,
     allowsDowngrade: values['allow-downgrade'] === true,
   };
 }
@@ -95,6 +98,7 @@ function readArguments(args: readonly string[]) {
     systemd: { type: 'boolean' },
     dir: { type: 'string' },
     'no-start': { type: 'boolean' },
+    replace: { type: 'boolean' },
     'allow-downgrade': { type: 'boolean' },
     help: { type: 'boolean', short: 'h' },
   } as const;

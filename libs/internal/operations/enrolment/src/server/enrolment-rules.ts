@@ -76,7 +76,7 @@ export function findJoinExpiry(rules: AccessDocument, token: string, nowMs: numb
 
 /**
  * Repeating a successful request changes nothing.
- * @param hasData whether the brokers know a host with this id.
+ * @param hasData whether a host with this id has sent data to this server.
  * @throws {Fault} as {@link checkJoinableId}; `already_exists`; `resource_exhausted`.
  */
 export function enrolHost(rules: AccessDocument, request: EnrolRequest, hasData: boolean): AccessDocument {

@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
+import { BACKDATE_MS } from '@ringwatch/tls';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Enrolment, packAgent, storePackage } from '../index.ts';
 import { EARLIER_PACKAGES_MAX } from './package-files.ts';
@@ -29,10 +30,18 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-function enrol(token: string, hostId: string): Promise<unknown> {
+function enrol(token: string, hostId: string, latestMs?: number): Promise<unknown> {
   const request = { hostId, tokenId: randomBytes(6).toString('hex'), hash: randomBytes(32).toString('hex') };
-  return enrolment.enrol(token, request, async () => false);
+  return enrolment.enrol(token, request, async () => latestMs);
 }
+
+test("a host's data takes its id only if it is newer than the server's CA", async () => {
+  const { token } = await enrolment.invite();
+  const createdMs = new X509Certificate(rootCertificates[0]!).validFromDate.getTime() + BACKDATE_MS;
+  await expect(enrol(token, 'scraped', createdMs)).rejects.toThrow('already has data');
+  expect(await enrol(token, 'restored', createdMs - 1)).toMatchObject({ hostId: 'restored' });
+  await expect(enrol(token, 'restored', createdMs - 1)).rejects.toThrow('another machine has joined');
+});
 
 test('one join token admits many machines at once, and each id only once', async () => {
   const { token } = await enrolment.invite();

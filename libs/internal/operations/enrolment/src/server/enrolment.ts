@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { machine, type as systemName } from 'node:os';
 import { AccessRules, formatToken, parseToken, TOKEN_BYTES, type TokenParts } from '@ringwatch/access';
 import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { BACKDATE_MS } from '@ringwatch/tls';
 import { checkJoinableId, type EnrolRequest, type HostGrant } from '../join-protocol.ts';
 import {
   addJoinToken,
@@ -108,21 +109,24 @@ export class Enrolment {
 
   /**
    * The token is verified again under the lock, so a revocation takes effect at once.
-   * @param hasData returns whether the brokers know a host.
+   * @param findLatestMs returns the timestamp of a host's newest data, or undefined for an unknown host.
    * @throws {Fault} `unauthenticated` or `permission_denied` for the token; as {@link enrolHost}.
    */
   async enrol(
     token: string | undefined,
     request: EnrolRequest,
-    hasData: (hostId: string) => Promise<boolean>,
+    findLatestMs: (hostId: string) => Promise<number | undefined>,
   ): Promise<HostGrant> {
     const { clock, logger, brokers } = this.#options;
     const { hostId, tokenId } = request;
     checkJoinableId(hostId);
-    const isKnown = await hasData(hostId);
+    const latestMs = await findLatestMs(hostId);
+    // A host that has been silent since before the CA's creation is one of a former server, and may return.
+    const { validFromDate } = new X509Certificate(await this.readAuthority());
+    const hasData = latestMs !== undefined && latestMs >= validFromDate.getTime() + BACKDATE_MS;
     await this.#rules.update((rules) => {
       checkJoinRole(new AccessRules(rules).identify(token, clock.nowMs()).role);
-      return enrolHost(rules, request, isKnown);
+      return enrolHost(rules, request, hasData);
     });
     logger.info({ hostId, tokenId, joinTokenId: parseToken(token ?? '')?.id }, 'enrolled a host');
     return { hostId, brokers };
