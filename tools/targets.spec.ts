@@ -59,7 +59,7 @@ function withDependents(name: string): string[] {
 const ALWAYS_AFFECTED = ['e2e', 'tools'];
 
 test('a change of a tested page affects the project that tests it', { tags: ['full'] }, async () => {
-  expect(await affectedBy('docs/operations/sizing.md')).toContain('samples');
+  expect(await affectedBy('docs/internals/capacity-model.md')).toContain('samples');
 });
 
 test('every project has the standard targets that apply to it', { tags: ['full'] }, async () => {

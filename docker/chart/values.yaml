@@ -89,8 +89,8 @@ broker:
   # It holds about 32 GiB of history and rollups, the log, and a reserve.
   # Kubernetes rejects a later change of this value or of configSync.storage; see "Upgrade and uninstall" in the manual.
   storage: { size: 40Gi, className: '' }
-  # A broker fits its caches and its series budget into the memory request. The rest of the limit is for running
-  # queries: by default four, of up to 256 MiB each.
+  # A broker fits its caches, its queries and its series budget into the memory request. The rest of the limit
+  # is for garbage that awaits collection.
   resources:
     requests: { cpu: '1', memory: 2Gi }
     limits: { memory: 3Gi }

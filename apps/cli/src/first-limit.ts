@@ -10,8 +10,8 @@ export interface FirstLimit extends LimitUse {
 const LIMITS: Readonly<Record<LimitUse['limit'], string>> = {
   store: 'the size of the history (the disk, or --store-bytes-max)',
   disk: 'the disk for the history and the hourly rollups (rollupRetentionMs)',
-  log: 'the size of the log (--log-bytes-max)',
-  head: 'the memory for recent samples (--query-head-bytes)',
+  log: 'the size of the log (the disk and the memory, or --log-bytes-max)',
+  head: "the memory for recent samples (the broker's memory, or --query-head-bytes)",
   series: 'the series budget (--memory-bytes)',
   cpu: "the main thread's core",
 };

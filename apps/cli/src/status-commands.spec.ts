@@ -86,7 +86,8 @@ test('status names the most used limit of any broker, and skips a broker that li
   const status = async (...flags: string[]) =>
     (await ringwatch('--broker', addresses[0]!, 'status', ...flags)).stdout;
   expect(await status()).toContain(
-    'first limit: the size of the log (--log-bytes-max) of cccccccc; this load needs 125% of it\n',
+    'first limit: the size of the log (the disk and the memory, or --log-bytes-max) of cccccccc; ' +
+      'this load needs 125% of it\n',
   );
   expect(JSON.parse(await status('--json')).firstLimit).toEqual({
     limit: 'log',

@@ -1,4 +1,8 @@
-import { DEFAULT_QUERY_LIMITS as DEFAULTS, type QueryLimits } from '@ringwatch/query/limits';
+import {
+  DEFAULT_QUERY_LIMITS as DEFAULTS,
+  scaleQueryLimits,
+  type QueryLimits,
+} from '@ringwatch/query/limits';
 import { durationMsField } from '@ringwatch/service';
 import { z } from 'zod';
 
@@ -12,15 +16,18 @@ const cacheBytes = (value: number, what: string): z.ZodDefault<z.ZodNumber> =>
 /** The broker's flags for queries. */
 export const queryConfig = z.object({
   queryStepsMax: limit(DEFAULTS.stepsMax, 'Maximum number of steps of a range query'),
-  querySeriesMax: limit(DEFAULTS.seriesMax, 'Maximum number of series that a query selects'),
+  querySeriesMax: z.number().int().min(1).optional().meta({
+    description: 'Maximum number of series that a query selects',
+    defaultText: '500,000 to 2 million, by --memory-bytes',
+  }),
   querySamplesMax: z.number().int().min(1).optional().meta({
     description: 'Maximum number of samples that a query reads',
     defaultText: 'no limit',
   }),
-  queryMemoryBytesMax: limit(
-    DEFAULTS.memoryBytesMax,
-    "Maximum size of a query's intermediate results, and of its response",
-  ),
+  queryMemoryBytesMax: z.number().int().min(1).optional().meta({
+    description: "Maximum size of a query's intermediate results, and of its response",
+    defaultText: 'up to 1 GiB, by --memory-bytes',
+  }),
   queryTimeoutMs: durationMsField(DEFAULTS.timeoutMs, 'Maximum duration of a query', { minMs: 1 }),
   slowQueryMs: durationMsField(
     1_000,
@@ -51,12 +58,14 @@ export const queryConfig = z.object({
 
 export type QueryConfig = z.output<typeof queryConfig>;
 
-export function queryLimitsOf(config: QueryConfig): QueryLimits {
+export function queryLimitsOf(config: QueryConfig, budgetBytes: number): QueryLimits {
+  const scaled = scaleQueryLimits(budgetBytes);
   return {
     stepsMax: config.queryStepsMax,
-    seriesMax: config.querySeriesMax,
+    seriesMax: config.querySeriesMax ?? scaled.seriesMax,
     samplesMax: config.querySamplesMax ?? DEFAULTS.samplesMax,
-    memoryBytesMax: config.queryMemoryBytesMax,
+    memoryBytesMax: config.queryMemoryBytesMax ?? scaled.memoryBytesMax,
+    sharedBytesMax: budgetBytes,
     timeoutMs: config.queryTimeoutMs,
     concurrencyMax: config.queryConcurrencyMax,
   };

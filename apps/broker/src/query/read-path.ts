@@ -122,7 +122,7 @@ export class ReadPath {
     this.statuses = new StatusCache(reader, () => served.remote, clock);
     this.statuses.start();
     lifecycle.on('stop-accepting', 'partition statuses', () => this.statuses.close());
-    const [limits, spawn] = [queryLimitsOf(config), workerAt(QUERY_WORKER)];
+    const [limits, spawn] = [queryLimitsOf(config, options.memory.queryBytes), workerAt(QUERY_WORKER)];
     const slowLog = new SlowQueryLog(config.slowQueryMs, logger, clock);
     this.meter = new QueryMeter(clock);
     const record = (query: FinishedQuery): void => {

@@ -30,6 +30,10 @@ export interface EvaluateOptions {
   readonly signal?: AbortSignal;
   /** Called after each fraction of a millisecond of work, with its size in samples. It may pause or throw. */
   readonly checkpoint?: (work: number) => Promise<void> | undefined;
+  /** Called with each change of the bytes of intermediate results, for a budget that evaluations share. */
+  readonly onHold?: ((bytes: number) => void) | undefined;
+  /** Called with each series of an instant vector's result, before the evaluation ends. It may throw. */
+  readonly onResult?: ((series: Series) => void) | undefined;
   /** Prometheus' feature `promql-delayed-name-removal`. Default: false. */
   readonly delaysNameRemoval?: boolean;
   /** False evaluates everything in TypeScript, with the same results. Default: true. */
@@ -81,6 +85,8 @@ export function settingsOf(options: EvaluateOptions): EvaluationSettings {
     source,
     signal,
     checkpoint,
+    onHold: options.onHold,
+    onResult: options.onResult,
     limits,
     lookbackMs,
     subqueryStepMs,
@@ -142,6 +148,7 @@ async function finalSeries(evaluator: Evaluator, expression: Expression, grid: G
     for (const series of batch) {
       const samples = toSamples(series, grid);
       evaluator.hold(columnBytes(samples.histograms));
+      evaluator.settings.onResult?.(samples);
       all.push(samples);
     }
     await evaluator.work(batch.length * grid.count);

@@ -7,7 +7,7 @@
 import { EvaluationError, LimitError } from '../errors.ts';
 import type { Histogram } from '../histogram/histogram.ts';
 import { keyOf, withoutName } from '../labels.ts';
-import type { Labels, SeriesSource } from '../series-source.ts';
+import type { Labels, Series, SeriesSource } from '../series-source.ts';
 import type { Duration, Expression, Position, Selector, TimeModifiers } from '../syntax/ast.ts';
 import { durationSeconds } from '../syntax/durations.ts';
 import { DURATION_SECONDS_MAX } from '../syntax/selectors.ts';
@@ -36,6 +36,8 @@ export interface EvaluationSettings {
   readonly source: SeriesSource;
   readonly signal: AbortSignal;
   readonly checkpoint: (work: number) => Promise<void> | undefined;
+  readonly onHold: ((bytes: number) => void) | undefined;
+  readonly onResult: ((series: Series) => void) | undefined;
   readonly limits: { readonly stepsMax: number; readonly memoryBytesMax: number };
   readonly lookbackMs: number;
   readonly subqueryStepMs: number;
@@ -95,6 +97,7 @@ export abstract class Evaluation {
   hold(bytes: number): void {
     const { memoryBytesMax } = this.settings.limits;
     if ((this.#heldBytes += bytes) > memoryBytesMax) throw new LimitError('memoryBytesMax', memoryBytesMax);
+    this.settings.onHold?.(bytes);
   }
 
   annotate(level: 'warning' | 'info', message: string, { line, column }: Position): void {

@@ -13,8 +13,8 @@ import { findObject } from './objects.ts';
 import { listPods, toBytes, type Pod } from './pods.ts';
 import { render } from './render.ts';
 
-/** The broker's defaults of --query-concurrency-max and --query-memory-bytes-max. */
-const QUERY_BYTES = 4 * 256 * 2 ** 20;
+/** The room for garbage that awaits collection. */
+const MARGIN_BYTES = 2 ** 30;
 
 /** Returns the value of a variable in each pod that has it. */
 function readVariable(values: object, variable: string): Record<string, string | undefined> {
@@ -81,14 +81,14 @@ test("a registry's trailing slash is not repeated in the image name", () => {
   );
 });
 
-test('every container has a memory limit, and a broker plans for its limit without the queries', () => {
+test('every container has a memory limit, and a broker plans for its limit less a margin', () => {
   const pods = listPods(render(readExampleValues()));
   const limitOf = ({ spec }: Pod): number => toBytes(spec.containers[0].resources.limits?.['memory']);
   const unlimited = pods.filter((pod) => Number.isNaN(limitOf(pod)));
   expect(unlimited.map(({ name }) => name)).toEqual([]);
   const brokers = pods.filter(({ name }) => name.startsWith('ringwatch-broker'));
   const unplanned = brokers.map((pod) => limitOf(pod) - Number(pod.env['RINGWATCH_MEMORY_BYTES']));
-  expect(unplanned).toEqual([QUERY_BYTES, QUERY_BYTES, QUERY_BYTES]);
+  expect(unplanned).toEqual([MARGIN_BYTES, MARGIN_BYTES, MARGIN_BYTES]);
 });
 
 test("the gateways' Service selects all gateways, and each Deployment selects only its own pod", () => {

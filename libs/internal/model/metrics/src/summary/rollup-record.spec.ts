@@ -34,7 +34,7 @@ test('a record survives JSON with its schemas and exact values', () => {
   expect(decodeRollupRecord(rollupRecordFromJson(json))).toEqual(hours);
 });
 
-test('a day of a synthetic host has the size that the sizing guide states', () => {
+test('a day of a synthetic host has the size that the capacity model states', () => {
   const reports = madeUpReports({ host: 1, start: DAY, rows: 24 * 360, stepSeconds: 10 });
   const day = new Map<number, Summary>();
   for (let hour = 0; hour < 24; hour++)

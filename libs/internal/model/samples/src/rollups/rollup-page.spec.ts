@@ -137,7 +137,7 @@ test.each<[string, (random: SeededRandom, previous: number) => number]>([
   ],
   ['A random gauge from 0 to 100 with two decimals', (random) => Math.floor(10_000 * random.next()) / 100],
   ['A random gauge with full precision', (random) => random.next()],
-])('the sizing guide has the bytes per day of: %s', (name, next) => {
+])('the capacity model has the bytes per day of: %s', (name, next) => {
   const random = new SeededRandom(1);
   const offsetsMs = Array.from(
     { length: DAY_MS / 15_000 },
@@ -149,7 +149,10 @@ test.each<[string, (random: SeededRandom, previous: number) => number]>([
     return rollupsOf(offsetsMs, values);
   });
   for (const rollup of series.flat()) roundSums(rollup, name.includes('counter'));
-  const guide = readFileSync(new URL('../../../../../../docs/operations/sizing.md', import.meta.url), 'utf8');
+  const guide = readFileSync(
+    new URL('../../../../../../docs/internals/capacity-model.md', import.meta.url),
+    'utf8',
+  );
   const documented = new RegExp(`${name} \\| ([\\d,]+)`).exec(guide)?.[1];
   expect(documented).toBe(Math.round(pageOf(series).bytes.length / series.length).toLocaleString('en'));
 });

@@ -1,4 +1,4 @@
-/** The limits of one query. Each is a flag of the broker. */
+/** The limits of queries, which the broker derives from its flags and its memory. */
 import { Fault } from '@ringwatch/kernel';
 
 export interface QueryLimits {
@@ -10,6 +10,8 @@ export interface QueryLimits {
   readonly samplesMax: number;
   /** Bytes of samples and results that a query holds at once. */
   readonly memoryBytesMax: number;
+  /** The same for all running queries together. */
+  readonly sharedBytesMax: number;
   readonly timeoutMs: number;
   /** Large queries that run at once. Further large queries wait; small queries never do. */
   readonly concurrencyMax: number;
@@ -20,9 +22,25 @@ export const DEFAULT_QUERY_LIMITS: QueryLimits = {
   seriesMax: 500_000,
   samplesMax: Infinity,
   memoryBytesMax: 256 * 1024 * 1024,
+  sharedBytesMax: 1024 * 1024 * 1024,
   timeoutMs: 30_000,
   concurrencyMax: 4,
 };
+
+/** A query may hold its results and its response at once, so each gets at most half of the budget. */
+const QUERY_PART_MAX = 1 / 2;
+/** On a large machine, a query's limits grow with this part of the budget, up to this factor. */
+const GROWTH = { part: 1 / 8, factorMax: 4 };
+
+/** Returns the default limits of one query, for the budget of all queries. */
+export function scaleQueryLimits(budgetBytes: number): Pick<QueryLimits, 'seriesMax' | 'memoryBytesMax'> {
+  const { seriesMax, memoryBytesMax } = DEFAULT_QUERY_LIMITS;
+  const factor = Math.min(GROWTH.factorMax, Math.max(1, (budgetBytes * GROWTH.part) / memoryBytesMax));
+  return {
+    seriesMax: Math.floor(seriesMax * factor),
+    memoryBytesMax: Math.floor(Math.min(memoryBytesMax * factor, budgetBytes * QUERY_PART_MAX)),
+  };
+}
 
 const NARROW = 'Select fewer series or a shorter range';
 const TEXTS = {

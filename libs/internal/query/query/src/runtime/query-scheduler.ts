@@ -22,6 +22,8 @@ export interface QueryTicket {
    * @throws the reason of the query's signal, after an abort.
    */
   checkpoint(work: number): Promise<void> | undefined;
+  /** Gives the query a slot at once, even if all slots are taken. */
+  promote(): void;
   /** Must be called when the query ends. */
   release(): void;
 }
@@ -59,6 +61,11 @@ export class QueryScheduler {
           .pause(this.isUrgent ? Math.min(query.work, SMALL_WORK_MAX) : query.work)
           ?.then(check);
       },
+      promote: () => {
+        this.#leave(query);
+        this.#holders.add(query);
+        this.#grantSlots();
+      },
       release: () => {
         this.#leave(query);
         this.#holders.delete(query);
@@ -86,7 +93,7 @@ export class QueryScheduler {
 
   #grantSlots(): void {
     for (const query of this.#waiting) {
-      if (this.#holders.size === this.slots) break;
+      if (this.#holders.size >= this.slots) break;
       this.#leave(query);
       this.#holders.add(query);
     }

@@ -4,6 +4,7 @@ import type { EvaluateOptions } from '@ringwatch/promql';
 import { MissingParts, type Missing } from '@ringwatch/replica';
 import type { Steps } from '@ringwatch/series-index';
 import type { PartitionReader, ReadKind, Reads } from '../port/partition-reader.ts';
+import type { MemoryAccount } from '../runtime/memory-budget.ts';
 import { limitFault, type QueryLimits } from '../runtime/query-limits.ts';
 import { SMALL_WORK_MAX, type QueryTicket } from '../runtime/query-scheduler.ts';
 import type { QueryProfile } from './query-profile.ts';
@@ -27,6 +28,8 @@ export interface SourceContextOptions {
   readonly limits: QueryLimits;
   readonly signal: AbortSignal;
   readonly ticket: Pick<QueryTicket, 'work' | 'checkpoint'>;
+  /** The query's part of the broker's memory budget. Light queries and loads of the head have none. */
+  readonly memory?: Pick<MemoryAccount, 'hold' | 'reach'>;
   readonly profile?: QueryProfile | undefined;
   /** The broker's time in Unix milliseconds. Default: the system's time. */
   readonly nowMs?: () => number;
@@ -100,8 +103,9 @@ export class SourceContext {
   }
 
   /** Subjects a PromQL evaluation to the query's limits, scheduling and cancellation. */
-  get evaluationOptions(): Pick<EvaluateOptions, 'limits' | 'signal' | 'checkpoint'> {
-    return { limits: this.limits, signal: this.signal, checkpoint: (work) => this.checkpoint(work) };
+  get evaluationOptions(): Pick<EvaluateOptions, 'limits' | 'signal' | 'checkpoint' | 'onHold'> {
+    const { limits, signal, memory } = this.options;
+    return { limits, signal, checkpoint: (work) => this.checkpoint(work), onHold: memory?.hold };
   }
 
   addGaps(gaps: readonly Missing[]): void {
@@ -215,8 +219,9 @@ export class SourceContext {
     this.#samples = count;
   }
 
-  /** @throws {Fault} when `bytes` is more than a query may hold. */
+  /** Charges a buffer to the memory budget. @throws {Fault} when `bytes` is more than a query may hold. */
   checkMemory(bytes: number): void {
     if (bytes > this.limits.memoryBytesMax) throw limitFault(this.limits, 'memoryBytesMax');
+    this.options.memory?.reach(bytes);
   }
 }

@@ -3,6 +3,7 @@ import { Fault, type Clock } from '@ringwatch/kernel';
 import { ResultCache } from '../consumers/cache/result-cache.ts';
 import type { RulePart } from '../port/fragment-batch.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../port/partition-reader.ts';
+import { MemoryBudget, type MemoryAccount } from '../runtime/memory-budget.ts';
 import { Pacer } from '../runtime/pacer.ts';
 import { QueryScheduler, SMALL_WORK_MAX } from '../runtime/query-scheduler.ts';
 import { createSources } from '../select/source-list.ts';
@@ -13,7 +14,7 @@ import { HeadSource } from '../sources/head/head-source.ts';
 import { Head } from '../sources/head/head.ts';
 import { RuleGate } from '../sources/head/rule-gate.ts';
 import { PeerBlockSource } from '../sources/peers/peer-block-source.ts';
-import { QueryContext } from '../sources/query-context.ts';
+import { QueryContext, type QueryContextOptions } from '../sources/query-context.ts';
 import { QueryProfile } from '../sources/query-profile.ts';
 import type { Sources } from '../sources/source.ts';
 import { runQuery, type QueryKind } from './query-kinds.ts';
@@ -41,9 +42,15 @@ interface PendingBatch {
   readonly reject: (reason: unknown) => void;
 }
 
+interface Admission extends Pick<QueryContextOptions, 'ticket'> {
+  readonly memory: MemoryAccount;
+  readonly release: () => void;
+}
+
 export class QueryServer {
   /** Undefined if the head is off. */
   readonly head: Head | undefined;
+  readonly memory: MemoryBudget;
   readonly #ruleGate: RuleGate | undefined;
   readonly #blocks: BlockSource | undefined;
   /**
@@ -66,6 +73,7 @@ export class QueryServer {
     private readonly clock: Clock,
   ) {
     const { resultCacheBytes = 0, headBytes = 0, hasBlocks = false } = settings;
+    this.memory = new MemoryBudget(settings.limits.sharedBytesMax);
     this.#blocks = hasBlocks ? new BlockSource() : undefined;
     this.#resultCache = resultCacheBytes > 0 ? new ResultCache(resultCacheBytes, clock) : undefined;
     const pacer = new Pacer({ clock, defer: setImmediate, sliceMs: SLICE_MS });
@@ -147,8 +155,7 @@ export class QueryServer {
     const controller = new AbortController();
     const { signal } = controller;
     const isRule = kind === 'rule' || (isQueryPart(kind) && (request as RulePart).isRule === true);
-    const ticket =
-      this.#lanes[isRule ? 'rules' : 'queries'][isQueryPart(kind) ? 'part' : 'whole'].admit(signal);
+    const { ticket, memory, release } = this.#admit(controller, isRule, isQueryPart(kind));
     const reader: PartitionReader = {
       read: (what, context) =>
         this.#read(query, kind === 'sealed' ? { ...what, isAssigned: true } : what, context),
@@ -175,6 +182,7 @@ export class QueryServer {
         reader,
         signal,
         ticket,
+        memory,
         profile,
         cost,
         sources: this.#sourcesOf(kind, head, readsPeers),
@@ -204,8 +212,37 @@ export class QueryServer {
     } finally {
       if (this.#pending.size > 0) controller.abort(ENDED);
       this.#running.delete(query);
-      ticket.release();
+      release();
     }
+  }
+
+  /** Returns a ticket whose checkpoint waits for memory and for a slot. */
+  #admit(controller: AbortController, isRule: boolean, isPart: boolean): Admission {
+    const { signal } = controller;
+    const lane = this.#lanes[isRule ? 'rules' : 'queries'][isPart ? 'part' : 'whole'];
+    const slot = lane.admit(signal);
+    const memory = this.memory.open({
+      lane,
+      signal,
+      // The queries that hold the slots may be waiting for this query's memory.
+      onLead: () => slot.promote(),
+      refuse: isRule || isPart ? undefined : (fault) => controller.abort(fault),
+    });
+    const ticket = {
+      get work() {
+        return slot.work;
+      },
+      checkpoint(work: number): Promise<void> | undefined {
+        signal.throwIfAborted();
+        const pause = memory.pause();
+        return pause === undefined ? slot.checkpoint(work) : pause.then(() => slot.checkpoint(work));
+      },
+    };
+    const release = (): void => {
+      memory.close();
+      slot.release();
+    };
+    return { ticket, memory, release };
   }
 
   #sourcesOf(kind: QueryKind, head: HeadSource | undefined, readsPeers: boolean): Sources {

@@ -91,3 +91,25 @@ test('a crash fails the running queries, and the next query starts a new thread'
   expect((await ask(thread, { expression: '2' })).data.result[1]).toBe('2');
   expect(thread.workers).toHaveLength(2);
 });
+
+test.each([1, 4])('queries that fit only one at a time all finish, with %d slots', async (concurrencyMax) => {
+  const limits = { memoryBytesMax: 4_000_000, sharedBytesMax: 8_000_000, concurrencyMax };
+  const thread = new QueryBench().thread(limits);
+  const vectors = Array.from({ length: 8 }, (_, i) => `label_replace(vector(time()), "i", "${i}", "", "")`);
+  const request = {
+    kind: 'query_range',
+    startMs: 0,
+    endMs: 1e7,
+    stepMs: 1_000,
+    expression: vectors.join(' or '),
+  };
+  const alone = await ask(thread, request);
+  const memory = thread.servers[0]?.memory;
+  let peakBytes = 0;
+  const timer = setInterval(() => (peakBytes = Math.max(peakBytes, memory?.usedBytes ?? 0)), 0);
+  const results = await Promise.all(Array.from({ length: 4 }, () => ask(thread, request)));
+  clearInterval(timer);
+  for (const result of results) expect(result.data).toEqual(alone.data);
+  expect(peakBytes).toBeLessThanOrEqual(limits.sharedBytesMax);
+  expect(memory?.usedBytes).toBe(0);
+});

@@ -34,7 +34,7 @@ export const QUERIES_MAX = 1_000;
 const HUNG_CHECKS = 10;
 const NO_HEAD: HeadUsage = { bytes: 0, series: 0, seconds: 0, evictedPartitions: 0 };
 const MIB = 1024 * 1024;
-/** The heap for code and small queries, besides the limit of each large query. */
+/** The heap for code and small queries, besides the memory budget of the queries. */
 const HEAP_BASE_MIB = 512;
 /** Dead arrays of samples keep their memory until a minor collection, so these must be frequent. */
 const YOUNG_HEAP_MIB = 12;
@@ -74,7 +74,8 @@ export interface QueryThreadOptions extends Omit<ThreadSettings, 'hasBlocks' | '
 export function workerAt(url: URL): QueryThreadOptions['spawn'] {
   return (workerData) => {
     const { limits, resultCacheBytes = 0, headLimitBytes = 0 } = workerData;
-    const heapBytes = limits.concurrencyMax * limits.memoryBytesMax + resultCacheBytes + headLimitBytes;
+    const heapBytes =
+      Math.max(limits.sharedBytesMax, 2 * limits.memoryBytesMax) + resultCacheBytes + headLimitBytes;
     const maxOldGenerationSizeMb = HEAP_BASE_MIB + Math.ceil(heapBytes / MIB);
     const resourceLimits = { maxOldGenerationSizeMb, maxYoungGenerationSizeMb: YOUNG_HEAP_MIB };
     return new Worker(url, { workerData, resourceLimits });

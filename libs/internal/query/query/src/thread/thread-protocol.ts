@@ -26,6 +26,7 @@ export interface PlainFault {
   readonly code: FaultCode;
   readonly detail: string;
   readonly reason: string;
+  readonly retryAfterMs?: number | undefined;
   /** The stack of an unexpected error, for the log. */
   readonly stack?: string | undefined;
 }
@@ -97,17 +98,22 @@ export function isQueryPart(kind: QueryKind): boolean {
 }
 
 export function toPlainFault(error: unknown): PlainFault {
-  const { code, detail, reason } = toFault(error);
+  const { code, detail, reason, retryAfterMs } = toFault(error);
   return {
     code,
     detail,
     reason,
+    retryAfterMs,
     stack: error instanceof Fault ? undefined : (error as Error | undefined)?.stack,
   };
 }
 
-export function fromPlainFault({ code, detail, reason, stack }: PlainFault): Fault {
-  return new Fault(code, detail, { reason, cause: stack });
+export function fromPlainFault({ code, detail, reason, retryAfterMs, stack }: PlainFault): Fault {
+  return new Fault(code, detail, {
+    reason,
+    cause: stack,
+    ...(retryAfterMs !== undefined && { retryAfterMs }),
+  });
 }
 
 /** Below this size a copy costs less than a transfer, and the memory may be Node's shared buffer pool. */

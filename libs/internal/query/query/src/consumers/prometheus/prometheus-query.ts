@@ -2,7 +2,7 @@
 import { PATTERNS_MAX } from '@ringwatch/access';
 import type { QueryEnd, QueryRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import { format, parse, parseSelector, type QueryResult } from '@ringwatch/promql';
+import { format, parse, parseSelector, type QueryResult, type Series } from '@ringwatch/promql';
 import { treeJsonOf } from '@ringwatch/promql/internal';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { StepRange } from '../cache/range-plan.ts';
@@ -15,6 +15,7 @@ import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
 import { parseCached } from '../promql/parse-cache.ts';
 import { runFederation } from './federation.ts';
 import { describeGaps, END_OF_TIME } from './gap-warnings.ts';
+import { underestimateJson } from './histogram-json.ts';
 import { parseSelectors } from './parse-selectors.ts';
 import { runRemoteRead } from './remote-read.ts';
 import { JsonWriter } from './result-json.ts';
@@ -99,8 +100,15 @@ function evaluateRequest({ request, context, resultCache }: Run): Promise<QueryR
   const { hasAliases } = context;
   const scope = request.onlyHosts?.patterns;
   const lookbackMs = request.lookbackMs > 0 ? Math.round(request.lookbackMs) : LOOKBACK_MS;
-  const evaluateAt = (time: number | StepRange): Promise<QueryResult> =>
-    evaluateStored({ text: request.expression, time, lookbackMs, scope }, context);
+  const evaluateAt = (time: number | StepRange): Promise<QueryResult> => {
+    const onResult = request.limit === 0 ? watchResponseSize(context) : undefined;
+    return evaluateStored(
+      { text: request.expression, time, lookbackMs, scope },
+      context,
+      undefined,
+      onResult,
+    );
+  };
   const endMs = Math.round(request.endMs ?? Date.now());
   if (request.kind === 'query') return evaluateAt(endMs);
   const range = { startMs: Math.round(request.startMs ?? endMs), endMs, stepMs: Math.round(request.stepMs) };
@@ -111,6 +119,16 @@ function evaluateRequest({ request, context, resultCache }: Run): Promise<QueryR
   }
   context.profile?.bypassResultCache(resultCache ? 'the request disables caching' : 'the cache is off');
   return evaluateAt(range);
+}
+
+/** The JSON of a histogram is several times its size in memory, so it is charged before it is encoded. */
+function watchResponseSize(context: QueryContext): (series: Series) => void {
+  let bytes = 0;
+  return ({ histograms }) => {
+    if (histograms === undefined) return;
+    for (const histogram of histograms) if (histogram !== undefined) bytes += underestimateJson(histogram);
+    context.checkMemory(bytes);
+  };
 }
 
 async function runListing(run: Run): Promise<void> {

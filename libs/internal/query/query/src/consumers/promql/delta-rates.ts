@@ -93,6 +93,8 @@ export class DeltaRates {
     const { startMs, stepMs, count } = reduction.ends;
     const { value, warnings } = await evaluate(parse(`${name}(x[${reduction.rangeMs}ms])`), {
       ...context.evaluationOptions,
+      // The result is streamed to the query's own evaluation.
+      onHold: undefined,
       limits: { ...context.limits, stepsMax: count },
       source: {
         async *select() {

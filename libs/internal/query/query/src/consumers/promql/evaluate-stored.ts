@@ -23,6 +23,7 @@ export function evaluateStored(
   query: StoredQuery,
   context: QueryContext,
   owners?: SeriesOwners,
+  onResult?: EvaluateOptions['onResult'],
 ): Promise<QueryResult> {
   const { text, time, lookbackMs, scope } = query;
   const expression = parseCached(text);
@@ -32,7 +33,7 @@ export function evaluateStored(
     onSelected: owners?.record,
     onTruncated: (hostId) => owners?.truncatedHosts.add(hostId),
   });
-  const options = { ...context.evaluationOptions, source, time, lookbackMs };
+  const options = { ...context.evaluationOptions, source, time, lookbackMs, onResult };
   const pushesDown = context.remotePartitions.length > 0 && text.length <= PUSHED_CHARACTERS_MAX;
   const result = pushesDown
     ? pushDown(query, expression, context, options, owners)

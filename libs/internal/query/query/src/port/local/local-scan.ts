@@ -22,6 +22,9 @@ import { evictedUntilOf, RollupScan, type RollupScanOptions, type RollupSource }
 import { HOST_BYTES, newestOf, ScanBatcher } from './scan-batcher.ts';
 import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
 
+/** The scans of such partitions need too much memory to start before their turn. */
+const HEAVY_LOG = { bytes: 4 * 1024 * 1024, series: 1_000 };
+
 export async function* scanLocally(request: ScanRequest, read: LocalRead): AsyncGenerator<ScanBatch> {
   const { byPartition, pause, clock } = read;
   const scan = new LocalScan(request, read);
@@ -31,7 +34,8 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
     yield* scan.partsOf(replica);
     if (read.isRouted) yield { kind: 'partition', partition } as const;
   });
-  for await (const part of concatAhead(sources, estimateBytes)) {
+  const isHeavy = request.content === 'samples' && read.replicas.some(hasHeavyLog);
+  for await (const part of isHeavy ? concat(sources) : concatAhead(sources, estimateBytes)) {
     if (part.kind === 'partition') {
       const isLast = part.partition === read.partitions.at(-1);
       yield { ...batcher.take(clock.nowMs()), completes: part.partition, ...(isLast && { chunkCache }) };
@@ -208,6 +212,15 @@ function* latestParts(hosts: readonly HostRecord[], { start, end }: ScanRequest)
       isLast: true,
     };
   }
+}
+
+/** A partition gathers its imported samples from the log before its first part, and holds them meanwhile. */
+function hasHeavyLog({ flush, state }: ReplicaReader): boolean {
+  return flush.retainedBytes > HEAVY_LOG.bytes && state.series.size > HEAVY_LOG.series;
+}
+
+async function* concat<T>(sources: readonly AsyncGenerator<T>[]): AsyncGenerator<T> {
+  for (const source of sources) yield* source;
 }
 
 function estimateBytes(part: ImportedScanPart | { readonly kind: 'partition' }): number {
