@@ -45,6 +45,7 @@ const KERNEL_SYSTEM = new Set(
     'polled-files.ts',
     'handshakes.ts',
     'send-request.ts',
+    'socket-owner.ts',
     'fake.ts',
     'dropping-proxy.ts',
   ].map((file) => `libs/internal/platform/kernel/src/${file}`),

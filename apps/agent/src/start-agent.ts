@@ -16,7 +16,7 @@ import {
   type ServiceProcess,
 } from '@ringwatch/service';
 import { httpsOf, processCertificates } from '@ringwatch/tls';
-import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
+import { memberCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
 import { Agent } from './agent.ts';
 import type { AgentConfig } from './config.ts';
 import { retireSelf, watchStopSignals } from './retire-self.ts';
@@ -50,7 +50,7 @@ export async function startAgent(service: ServiceProcess<AgentConfig>): Promise<
   const { tokenFile, authority, proxyFile } = config;
   const credentials =
     tokenFile === undefined
-      ? channelCredentials(certificates)
+      ? memberCredentials(certificates, config)
       : tokenCredentials({ tokenFile, authority, clock: systemClock, logger });
   const proxied =
     proxyFile === undefined

@@ -198,3 +198,8 @@ export function hasOthers({
 }: Pick<BrokerConfig, 'peers' | 'bootstrapExpect'>): boolean {
   return peers.length > 0 || bootstrapExpect !== undefined;
 }
+
+/** Whether access rules apply, but no certificate identifies the other processes. */
+export function hasPlaintextRules({ access, certificates }: BrokerConfig): boolean {
+  return access !== undefined && certificates === undefined;
+}

@@ -11,8 +11,8 @@ import {
 import { parseHostPort } from '@ringwatch/kernel';
 import { processNameOf, readMemoryLimit, s3Variables, type ServiceProcess } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
-import { channelCredentials } from '@ringwatch/tls/grpc';
-import { hasOthers, type BrokerConfig } from './config.ts';
+import { memberCredentials } from '@ringwatch/tls/grpc';
+import { hasOthers, hasPlaintextRules, type BrokerConfig } from './config.ts';
 import { conflictReporter } from './ingest/sample-conflicts.ts';
 import { withProgress } from './progress-log.ts';
 import { logShortHostRetention } from './retention/host-retention-warning.ts';
@@ -65,11 +65,12 @@ export async function openStorage(
       host: config.peerListen ?? config.listen,
       port: hasOthers(config) ? advertisedPort : 0,
       certificatesFolder: config.certificates,
+      refusesOtherUsers: hasPlaintextRules(config),
       onRefused: (why, what) => certificates?.refused(why, what),
       ...(existsSync(RAFT_WORKER) && { workerUrl: RAFT_WORKER }),
     },
     workerUrls: { pack: PACK_WORKER, block: BLOCK_WORKER },
-    credentials: channelCredentials(certificates),
+    credentials: memberCredentials(certificates, config),
     s3Variables: s3Variables(),
     storageMetrics,
     onSampleConflict: conflictReporter(metrics, logger, clock),

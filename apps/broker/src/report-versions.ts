@@ -5,7 +5,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { processNameOf, type ConsulLogin, type ServiceProcess } from '@ringwatch/service';
 import { UnaryClients } from '@ringwatch/service/nest';
 import type { Certificates } from '@ringwatch/tls';
-import { channelCredentials } from '@ringwatch/tls/grpc';
+import { memberCredentials } from '@ringwatch/tls/grpc';
 import type { BrokerConfig } from './config.ts';
 
 export interface ConfigSyncContact {
@@ -24,7 +24,7 @@ export function startVersionReports(
 ): ConfigSyncContact {
   const finder = new ConfigSyncFinder(consul, { dataDir: config.dataDir, logger });
   const contact: ConfigSyncContact = { finder, isUp: undefined };
-  const credentials = channelCredentials(certificates, ['config-sync']);
+  const credentials = memberCredentials(certificates, config, ['config-sync']);
   const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
   const clients = new UnaryClients({ ...service, method: 'ReportVersions', credentials });
   const drained = new AbortController();

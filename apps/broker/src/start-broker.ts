@@ -26,7 +26,7 @@ import { credentialsCheck } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { FairIngest, SystemIngest } from '@ringwatch/ingest';
 import { Fault, sleep } from '@ringwatch/kernel';
-import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
+import { acquireFileLock, isOwnerSocket, systemClock } from '@ringwatch/kernel/system';
 import { LIMITS_CEILING } from '@ringwatch/metrics';
 import { hasRawReports } from '@ringwatch/metrics-store';
 import { inspectLegacyFolder, migrationGap, type LegacyFolder, type Migration } from '@ringwatch/migration';
@@ -53,7 +53,7 @@ import {
 } from '@ringwatch/service';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, type Certificates } from '@ringwatch/tls';
-import { authorizeMemberSocket, channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
+import { authorizeMemberSocket, memberCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
 import { prepareEvaluation } from './alerting/start-evaluation.ts';
 import { BrokerModule } from './broker.module.ts';
 import { enforcesHostLimit, rolesOf, ROUTE_RIGHTS } from './call-access.ts';
@@ -68,7 +68,7 @@ import { ClusterView } from './cluster/cluster-view.ts';
 import { Formation } from './cluster/formation.ts';
 import { openLoads } from './cluster/open-loads.ts';
 import { chooseCopyUrl } from './config-copy-url.ts';
-import { hasOthers, type BrokerConfig } from './config.ts';
+import { hasOthers, hasPlaintextRules, type BrokerConfig } from './config.ts';
 import { useIngestBodyParsers } from './ingest/json-body.ts';
 import { useOtlpErrors } from './ingest/otlp-errors.ts';
 import { joinCluster } from './cluster/join-cluster.ts';
@@ -86,6 +86,8 @@ const STARTING = 'start';
 /** How long the listeners wait for a migration. A longer one continues in the background. */
 const MIGRATION_WAIT_MS = 10_000;
 const MIGRATION_POLL_MS = 50;
+/** The cluster version from which processes without certificates present a credential. */
+const CREDENTIALS_VERSION = 12;
 
 /**
  * Resolves when all listeners are open. The broker accepts reports even while the store or the configuration
@@ -132,7 +134,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const { partitions, routing, control, history, losses, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
   const { member, others, nodeId, before, clearFormerCluster } = membership;
-  const identity = { self: member.id, credentials: channelCredentials(certificates) };
+  const identity = { self: member.id, credentials: memberCredentials(certificates, config) };
   const hasAliases = (): boolean => settings.hasAliases(membership.founding);
   const readPath = new ReadPath({ process: service, ...opened, ...identity, hasAliases, clock });
   lifecycle.on('close', 'memory', releaseAfterDeletions(partitions, readPath.thread));
@@ -220,7 +222,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     rights: ROUTE_RIGHTS,
     https: httpsOf(config.https, certificates, { minVersion: config.httpsMinVersion }),
     http: { bodyBytesMax: LIMITS_CEILING.requestBytesMax },
-    grpc: grpcOf(service, certificates),
+    grpc: grpcOf(service, certificates, control),
     configure: async (app) => {
       readiness.clear(STARTING);
       await stopProbes();
@@ -371,13 +373,22 @@ async function watchMigration(
   });
 }
 
-function grpcOf({ access, config }: ServiceProcess<BrokerConfig>, certificates: Certificates | undefined) {
+function grpcOf(
+  { access, config }: ServiceProcess<BrokerConfig>,
+  certificates: Certificates | undefined,
+  control: ControlGroup,
+) {
   const callers = { rolesOf, enforcesHostLimit, guests: tokenInterceptor(access, ROUTE_RIGHTS) };
   return {
     package: PACKAGE,
     packageDefinition: { ...packageDefinition, ...otlpDefinition(config.otlpBytesMax) },
     ...guardedGrpc(certificates, callers),
-    authorizeFramed: (socket: Socket) => authorizeMemberSocket(certificates, callers, socket),
+    admitsFormerRelease: () => control.state.clusterVersion < CREDENTIALS_VERSION,
+    // A client that is refused uses gRPC, where it can present a token.
+    authorizeFramed: (socket: Socket) =>
+      hasPlaintextRules(config) && !isOwnerSocket(socket)
+        ? undefined
+        : authorizeMemberSocket(certificates, callers, socket),
   };
 }
 

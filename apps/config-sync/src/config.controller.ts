@@ -60,8 +60,7 @@ export class ConfigController {
   }
 
   #optionsOf({ family, ifVersion, reason }: wire.DeleteDocumentRequest, call: Call): WriteOptions {
-    // Without certificates, gRPC accepts any local client.
-    if (family === 'access' && this.clients.access !== undefined)
+    if (family === 'access' && this.clients.access?.isLocal === false)
       throw new Fault('permission_denied', 'access rules are written over HTTP', { reason: 'http_only' });
     return { by: this.#admit(family, call), reason, ...(ifVersion !== undefined && { ifVersion }) };
   }
@@ -71,7 +70,7 @@ export class ConfigController {
     const member = memberIn(call.getAuthContext().sslPeerCertificate?.subjectaltname);
     if (member !== undefined) return `${member.role}/${member.name}`;
     const headers = headersOf(call.metadata);
-    // With certificates, the listener has already rejected clients that have neither one nor a token.
+    // Without a token, the listener admits only the owner.
     if (headers.authorization === undefined) return undefined;
     this.clients.check(headers, `configure:${scope}`);
     return this.clients.nameOf(headers);

@@ -52,7 +52,7 @@ export class DashboardsController {
     author,
   }: wire.WriteDashboardRequest): Promise<wire.WriteDashboardReply> {
     const options = { ifVersion: readVersion(ifVersion), by: author?.slice(0, AUTHOR_CHARS_MAX) };
-    if (author === undefined && this.clients.access !== undefined) {
+    if (author === undefined && this.clients.access?.isLocal === false) {
       const detail = 'config-sync refuses anonymous changes to dashboards; start the gateway with --access';
       throw new Fault('failed_precondition', detail, { reason: 'config_sync_refused' });
     }

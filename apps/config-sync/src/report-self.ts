@@ -3,7 +3,7 @@ import { ServiceAddresses } from '@ringwatch/consul-client';
 import { systemClock } from '@ringwatch/kernel/system';
 import { startSelfReports, type ConsulLogin, type ServiceProcess } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
-import { channelCredentials } from '@ringwatch/tls/grpc';
+import { memberCredentials } from '@ringwatch/tls/grpc';
 import type { ConfigSyncConfig } from './config.ts';
 
 /**
@@ -29,7 +29,7 @@ export async function reportSelf(
   if (config.selfReportIntervalMs === 0) return;
   if (given === undefined && consul === undefined)
     return logger.info({}, 'self-reports are off, because neither --brokers nor --consul-url is set');
-  const client = new SelfReportClient(addresses.list, channelCredentials(certificates));
+  const client = new SelfReportClient(addresses.list, memberCredentials(certificates, config));
   lifecycle.on('close', 'self-reports', () => client.close());
   startSelfReports(service, {
     role: 'config-sync',

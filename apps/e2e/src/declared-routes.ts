@@ -17,7 +17,7 @@ const KINDS: Readonly<Record<string, RouteKind>> = {
 
 type RouteKind = 'http' | 'call' | 'pattern' | 'socket' | 'frame';
 
-export function routesOf({ lines }: ChildApp, kind: RouteKind): readonly Route[] {
+export function routesOf({ lines }: Pick<ChildApp, 'lines'>, kind: RouteKind): readonly Route[] {
   return lines
     .filter((line) => line.includes('"msg":"routes"'))
     .flatMap((line) => (JSON.parse(line) as { readonly routes: readonly Route[] }).routes)

@@ -87,8 +87,8 @@ export class Admission {
     const identity = this.#options.access?.identify(headers);
     if (identity === undefined) return { client: null, rights: [...RIGHTS, ALL_HOSTS] };
     const { name, rights, reads } = identity;
-    const hasSession = headers.authorization === undefined;
-    return { client: { name, hasSession }, rights: [...rights, ...(reads.isAll ? [ALL_HOSTS] : [])] };
+    const client = identity.isAnonymous ? null : { name, hasSession: headers.authorization === undefined };
+    return { client, rights: [...rights, ...(reads.isAll ? [ALL_HOSTS] : [])] };
   }
 
   /** Calls `decide` with the result of {@link refusal}, after the token has been verified. */
@@ -150,7 +150,8 @@ export class Admission {
 
   /** The client whose shares an admitted viewer uses: its token id, or else its address. */
   shareKeyOf(request: ViewerRequest): string {
-    return this.#options.access?.identify(request.headers).id ?? this.clientOf(request);
+    const identity = this.#options.access?.identify(request.headers);
+    return identity === undefined || identity.isAnonymous ? this.clientOf(request) : identity.id;
   }
 
   /** The address under which a viewer is counted. */

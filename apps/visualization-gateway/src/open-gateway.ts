@@ -42,7 +42,7 @@ import {
   type RunningApp,
 } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, type Certificates } from '@ringwatch/tls';
-import { channelCredentials } from '@ringwatch/tls/grpc';
+import { memberCredentials } from '@ringwatch/tls/grpc';
 import { startAlerts } from './alerts/start-alerts.ts';
 import { useBatchBodies } from './batch/batch-schemas.ts';
 import { BrokerConnectionMetrics } from './broker-connection-metrics.ts';
@@ -240,7 +240,7 @@ async function linksOf(service: ServiceProcess<GatewayConfig>) {
   });
   const link = {
     brokers: addresses.list,
-    credentials: channelCredentials(certificates),
+    credentials: memberCredentials(certificates, config),
     createClient: (address: string, credentials: ChannelCredentials) =>
       createSubscriptionClient(address, credentials, config.streamWindowBytes),
   };

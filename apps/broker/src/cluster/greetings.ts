@@ -5,6 +5,7 @@
  */
 import { isInternal } from '@ringwatch/service';
 import 'reflect-metadata';
+import type { Socket } from 'node:net';
 import type { Server } from 'node:tls';
 import { Controller, Inject, Module, type DynamicModule, type ExecutionContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
@@ -19,6 +20,7 @@ import {
 import type { Greeting, MemberProfile } from '@ringwatch/cluster';
 import { checkGreetingRequest, checkProposal, nameIn, type GreetingHandler } from '@ringwatch/cluster-node';
 import { toFault, type Logger } from '@ringwatch/kernel';
+import { isOtherUserSocket } from '@ringwatch/kernel/system';
 import { PatternListener } from '@ringwatch/service/nest';
 import { guardServer, serverOptions, peerRefusal, type Certificates } from '@ringwatch/tls';
 import { BROKERS, GREET, MESSAGE_CHARS_MAX, PROPOSE, type ProposalAnswer } from './greeting-wire.ts';
@@ -30,6 +32,8 @@ export interface GreetingOptions {
   readonly host: string;
   readonly port: number;
   readonly certificates?: Certificates | undefined;
+  /** Refuses the loopback connections of users other than root and the one who runs this process. */
+  readonly refusesOtherUsers?: boolean;
   readonly logger?: Logger;
 }
 
@@ -106,6 +110,10 @@ export async function listenForGreetings(
   const listening = { host, port, maxBufferSize: MESSAGE_CHARS_MAX, ...(tlsOptions && { tlsOptions }) };
   const strategy = new PatternListener(listening, PATTERN_RIGHTS);
   if (certificates !== undefined) guardServer(strategy.unwrap<Server>(), certificates, BROKERS);
+  if (options.refusesOtherUsers)
+    strategy.unwrap<Server>().on('connection', (socket: Socket) => {
+      if (isOtherUserSocket(socket)) socket.destroy();
+    });
   const app = await NestFactory.createMicroservice<MicroserviceOptions>(module, { strategy, logger: false });
   // Check every message too, because a certificate may expire during a connection.
   const canActivate = (context: ExecutionContext): boolean => {

@@ -1,11 +1,13 @@
 /** Connects membership to the broker's flags, its certificates and the cluster port. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { CLUSTER_VERSION, type MemberProfile } from '@ringwatch/cluster';
 import { openMembership, type Membership, type MembershipOptions } from '@ringwatch/cluster-node';
 import { isWildcard } from '@ringwatch/kernel';
 import type { LegacyFolder } from '@ringwatch/migration';
 import { formatHostPort, reachableAddress } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
-import { hasOthers, type BrokerConfig } from '../config.ts';
+import { hasOthers, hasPlaintextRules, type BrokerConfig } from '../config.ts';
 import { Greeter } from './greeter.ts';
 import { listenForGreetings } from './greetings.ts';
 import { withPeerPorts } from './peer-ports.ts';
@@ -25,7 +27,9 @@ export async function joinCluster({
 }: JoinOptions): Promise<Membership> {
   const { logger } = options;
   const config = await withPeerPorts(options.config);
-  const at = { host: config.peerListen ?? config.listen, port: config.clusterPort, certificates, logger };
+  const host = config.peerListen ?? config.listen;
+  const refusesOtherUsers = hasPlaintextRules(config);
+  const at = { host, port: config.clusterPort, certificates, refusesOtherUsers, logger };
   return openMembership({
     ...options,
     certificateName: certificates?.current.member.name,
@@ -46,8 +50,11 @@ function profileOf(config: BrokerConfig, id: string, isMigrating: boolean): Memb
     grpc: at(config.grpcPort),
     http: at(config.httpPort),
   };
+  // Gateways and agents are upgraded after the brokers, and those of 0.5.0 present no credential.
+  const hasLog = existsSync(join(config.dataDir, 'raft', 'wal'));
+  const awaitsClients = hasLog && hasPlaintextRules(config) && !config.localAccess;
   const flags = {
-    ...(config.holdVersion && { holdsVersion: true as const }),
+    ...((config.holdVersion || awaitsClients) && { holdsVersion: true as const }),
     ...(isMigrating && { isMigrating }),
   };
   return { id, addresses, zone, weight: 1, version: CLUSTER_VERSION, ...flags };

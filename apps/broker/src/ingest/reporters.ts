@@ -3,6 +3,7 @@ import type { ServerUnaryCall } from '@grpc/grpc-js';
 import { HostScope, type Identity } from '@ringwatch/access';
 import { unrestrictedReporter, type Reporter } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
+import { MEMBER_METADATA } from '@ringwatch/kernel/system';
 import type { Clients } from '@ringwatch/service';
 import { headersOf } from '@ringwatch/service/nest';
 import { hostLimitIn, memberIn } from '@ringwatch/tls';
@@ -11,7 +12,7 @@ type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getAuthContext
 
 /** Identifies the client that sends reports, and the hosts that it may report for. */
 export class Reporters {
-  /** @param isCertified whether gRPC uses TLS. Without TLS, callers are local and are not authenticated. */
+  /** @param isCertified whether gRPC uses TLS. */
   constructor(
     private readonly clients: Clients,
     private readonly isCertified: boolean,
@@ -19,7 +20,7 @@ export class Reporters {
 
   /** Identifies the client of an HTTP request. */
   of(request: IncomingMessage): Reporter {
-    const identity = this.clients.identify(request.headers);
+    const identity = this.clients.authenticate(request.headers);
     return identity === undefined ? unrestrictedReporter(this.clients.keyOf(request)) : reporterOf(identity);
   }
 
@@ -73,15 +74,19 @@ export class Reporters {
   }
 
   #mayForward(call: Call): boolean {
-    if (!this.isCertified) return true;
+    if (!this.isCertified) return this.#tokenIdentityOf(call) === undefined;
     const role = memberIn(call.getAuthContext().sslPeerCertificate?.subjectaltname)?.role;
     return role === 'gateway' || role === 'broker';
   }
 
-  /** Returns the token identity of a TLS client that presented no certificate. */
+  /** Returns the token identity of a client that is not one of ringwatch's own processes. */
   #tokenIdentityOf(call: Call): Identity | undefined {
-    const lacksCertificate = this.isCertified && call.getAuthContext().sslPeerCertificate === undefined;
-    return lacksCertificate ? this.clients.identify(headersOf(call.metadata)) : undefined;
+    const headers = headersOf(call.metadata);
+    if (headers.authorization === undefined) return undefined;
+    if (this.isCertified && call.getAuthContext().sslPeerCertificate !== undefined) return undefined;
+    const identity = this.clients.authenticate(headers);
+    const claimsMembership = !this.isCertified && call.metadata.get(MEMBER_METADATA).length > 0;
+    return claimsMembership && identity?.rights.has('operate') ? undefined : identity;
   }
 }
 

@@ -16,7 +16,7 @@ export class SelfReportController {
     private readonly lifecycle: Lifecycle,
   ) {}
 
-  /** With TLS, only a caller with a certificate gets here. Without TLS, callers are not authenticated. */
+  /** Only a member gets here. Without TLS, it has no name, and may report for any process. */
   @GrpcMethod('SelfReportService', 'Store')
   store(batch: Batch, _metadata: Metadata, call: ServerUnaryCall<Batch, BatchAck>): Promise<BatchAck> {
     const caller = memberIn(call.getAuthContext().sslPeerCertificate?.subjectaltname);

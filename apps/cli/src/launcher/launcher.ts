@@ -19,6 +19,7 @@ import {
   describeForgotten,
   describeRunningSystem,
   describeTakenSettings,
+  findOperatorFlags,
   folderRefusal,
   getJson,
   hasCluster,
@@ -83,15 +84,16 @@ export async function launch(invocation: Invocation): Promise<void> {
   const conversion = describeConversion(given.data, given.services);
   const before = readListenRecord(given.data);
   const isNewlySecured = before === undefined && hasCluster(given.data);
-  const programs = { bundle, searchPath: process.env['PATH'] ?? '' };
+  const programs = { bundle, env: process.env };
   const system = await prepareSystem(given, programs, before).catch((error: unknown) =>
     fail(EXIT.unavailable, describeRunningSystem(given.data) ?? toFault(error).detail),
   );
-  const { options, endpoints, services, secured, warnings } = system;
+  const { options, endpoints, services, secured, local, warnings } = system;
   const { data } = options;
   const preload = ['--import', new URL('launcher-watch.js', bundle).href];
-  const plan = planSystem(options, endpoints, { env: process.env, memoryBytes: readMemoryLimit() }, secured);
-  const inherited = inheritedVariables(process.env, (secured ?? before) !== undefined);
+  const plan = planSystem(options, endpoints, { env: process.env, memoryBytes: readMemoryLimit() }, system);
+  const inherited = inheritedVariables(process.env, (secured ?? before ?? local) !== undefined);
+  const operatorFlags = findOperatorFlags(system);
   const supervisor = new Supervisor(
     options.single ? shareProcess(plan, process.env, !(await isBlankFile(targetsFileIn(data)))) : plan,
     data,
@@ -122,11 +124,7 @@ export async function launch(invocation: Invocation): Promise<void> {
   for (const line of lines) console.error(`ringwatch: ${line}`);
   if (options.prometheusConfig !== undefined) {
     const { applyRuleFiles } = await import('./prometheus-setup.ts');
-    const outcome = await applyRuleFiles(
-      options.prometheusConfig,
-      endpoints.address('sync'),
-      secured?.operatorFlags,
-    );
+    const outcome = await applyRuleFiles(options.prometheusConfig, endpoints.address('sync'), operatorFlags);
     console.error(`ringwatch: rule_files: ${outcome}`);
     console.error(
       `ringwatch: to reload the scrape jobs, run ringwatch reload, or kill -HUP ${pidOf('agent')}`,
@@ -142,7 +140,7 @@ export async function launch(invocation: Invocation): Promise<void> {
   ]);
   if (given.redis !== undefined && readsEmbedded(data)) {
     const { recoverHistory } = await import('../move/recover-history.ts');
-    const flags = { broker: endpoints.url('broker'), ...secured?.operatorFlags };
+    const flags = { broker: endpoints.url('broker'), ...operatorFlags };
     await recoverHistory(flags, (line) => console.error(`ringwatch: ${line}`));
   }
   // The launcher only waits from here on, so no collection would free the garbage of the start.

@@ -180,7 +180,7 @@ export function getViewer(signal: AbortSignal): Promise<Viewer> {
   return getJson<Viewer>('/api/v1/status', signal);
 }
 
-/** True once a request has failed with 401. */
+/** True once a request has failed with 401, or the viewer has chosen to sign in. */
 export const isSignedOut = signal(false);
 
 /** Exchanges the token for a session cookie. @throws {Problem} */

@@ -3,6 +3,7 @@ import { useLayoutEffect } from 'preact/hooks';
 import { AlertCount } from '../alerts/alert-marks.tsx';
 import { useSize } from '../fleet/use-size.ts';
 import { live } from '../live/live-state.ts';
+import { isSignedOut } from '../live/rest.ts';
 import { viewer } from '../live/viewer.ts';
 import { ADD, ALERTS, DASHBOARDS, EXPLORE, FLEET, formatRoute, navigate, route, TOP } from '../route.ts';
 import { ConnectionPill } from './connection-pill.tsx';
@@ -23,7 +24,9 @@ const WarningLink = lazyPart(async () => (await import('./warning-link.tsx')).Wa
 /** The page header: navigation, connection status, and the transport and backends in use. */
 export function Header(): JSX.Element {
   const here = route.value;
-  const { client } = viewer.value;
+  const { client, rights } = viewer.value;
+  // The rights are empty until the gateway has responded.
+  const isOtherLocalUser = client === null && rights.length > 0 && !rights.includes('operate');
   const [element, { height }] = useSize<HTMLElement>();
   // The time control sticks below the header, which wraps on narrow screens.
   useLayoutEffect(() => document.documentElement.style.setProperty('--top', `${height + 1}px`), [height]);
@@ -64,6 +67,11 @@ export function Header(): JSX.Element {
       <TimeZoneSwitch />
       <ThemeSwitch />
       {client?.hasSession && <SignOut name={client.name} />}
+      {isOtherLocalUser && (
+        <button type="button" class="button" title="Sign in to make changes" onClick={openSignIn}>
+          Sign in
+        </button>
+      )}
       <button
         type="button"
         class="icon-button shortcuts-button"
@@ -74,6 +82,10 @@ export function Header(): JSX.Element {
       </button>
     </header>
   );
+}
+
+function openSignIn(): void {
+  isSignedOut.value = true;
 }
 
 const BACKENDS_ID = 'backends';

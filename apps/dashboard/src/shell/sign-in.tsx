@@ -2,6 +2,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { withoutBase } from '../live/base-path.ts';
 import { getOidcSignIn, Problem, signIn } from '../live/rest.ts';
+import { viewer } from '../live/viewer.ts';
 import { RingMark } from './ring-mark.tsx';
 
 /** The sign-in form, shown instead of the page. */
@@ -10,6 +11,8 @@ export function SignIn(): JSX.Element {
   const [refusal, setRefusal] = useState<string>();
   const [oidcUrl, setOidcUrl] = useState<string | null>(null);
   const token = useRef<HTMLInputElement>(null);
+  const { client, rights } = viewer.value;
+  const mayRead = client === null && rights.includes('read');
   useEffect(() => {
     getOidcSignIn().then(
       ({ url, error }) => {
@@ -56,8 +59,13 @@ export function SignIn(): JSX.Element {
         <button type="submit" class={oidcUrl === null ? 'button primary' : 'button'} disabled={isChecking}>
           {oidcUrl === null ? 'Sign in' : 'Use token'}
         </button>
+        {mayRead && (
+          <button type="button" class="button" onClick={() => location.reload()}>
+            Continue without signing in
+          </button>
+        )}
         <p class="muted">
-          After <code>ringwatch start --listen</code>, your token is on the server, in{' '}
+          After <code>ringwatch start</code>, the owner's token is on the server, in{' '}
           <code>secrets/tokens/operator.token</code> of the data folder (by default <code>.ringwatch</code>).
         </p>
         <p class="muted">

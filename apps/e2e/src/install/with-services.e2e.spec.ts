@@ -1,10 +1,11 @@
 /** `npm start -- --with-services`: one data folder through a failover, a killed launcher and both modes. */
 // @module-tag redis
 // @module-tag consul
-import { existsSync, mkdtempSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { askRedis } from '../../../../tools/services/index.mjs';
 import { configure } from '../chaos/configuration.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
@@ -29,10 +30,21 @@ function findServer(word: string): { port: number; pid: number } {
 const isRunning = (pid: number): boolean => existsSync(`/proc/${pid}/cwd`);
 const getText = async (url: string): Promise<string> => (await fetch(url)).text();
 
+/** Runs the launcher's `export` line, whose variables `redis-cli` then inherits. */
+function exportCredentials(): void {
+  const [line] = /export REDISCLI_AUTH=.*/.exec(system.output()) ?? [];
+  for (const name of ['REDISCLI_AUTH', 'CONSUL_HTTP_TOKEN']) {
+    const value = execFileSync('sh', ['-c', `${line}; printenv ${name}`], { encoding: 'utf8' }).trim();
+    expect(system.output()).not.toContain(value);
+    vi.stubEnv(name, value);
+  }
+}
+
 async function expectStored(redisPort: number): Promise<void> {
   const { port } = findServer('consul');
   const consulKey = `http://127.0.0.1:${port}/v1/kv/ringwatch/config/brokers/settings?raw`;
-  expect(await getText(consulKey)).toContain('2592000000');
+  const headers = { 'x-consul-token': process.env['CONSUL_HTTP_TOKEN'] ?? '' };
+  expect(await (await fetch(consulKey, { headers })).text()).toContain('2592000000');
   await expect
     .poll(() => askRedis(redisPort, 'hget', 'ringwatch:config:brokers', 'settings'), SOON)
     .toContain('2592000000');
@@ -44,6 +56,7 @@ async function expectStored(redisPort: number): Promise<void> {
 
 test('after a failover, a change reaches Consul and the new primary', async () => {
   system = await launch('--data', data, '--single', '--with-services=sentinel');
+  exportCredentials();
   const first = findServer('primary');
   process.kill(first.pid, 'SIGKILL');
   const readPrimaryPort = async (): Promise<number> => {
@@ -78,6 +91,7 @@ test('a killed launcher leaves no process', async () => {
 /** Starts the system, checks its data and stops it. Returns its output. */
 async function restart(...flags: string[]): Promise<string> {
   system = await launch('--data', data, ...flags);
+  exportCredentials();
   await expectStored(findServer('primary').port);
   expect(await getText(`${system.url}api/v1/metrics?host=web-1&at=${timestamp}`)).toContain('0.625');
   expect(await system.stop()).toBe(0);
@@ -85,7 +99,8 @@ async function restart(...flags: string[]): Promise<string> {
   return system.output();
 }
 
-test("a start without the flag, on other ports, has the new primary's data", async () => {
+test("a plain start, on other ports and with new secrets, has the new primary's data", async () => {
+  for (const name of ['redis.password', 'consul.token']) rmSync(join(data, 'secrets', name));
   expect(await restart()).toContain('--with-services=sentinel');
 });
 

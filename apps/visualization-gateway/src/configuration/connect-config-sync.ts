@@ -5,7 +5,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { processNameOf, type ConsulLogin, type ServiceProcess } from '@ringwatch/service';
 import { UnaryClients } from '@ringwatch/service/nest';
 import type { Certificates } from '@ringwatch/tls';
-import { channelCredentials } from '@ringwatch/tls/grpc';
+import { memberCredentials } from '@ringwatch/tls/grpc';
 import type { GatewayConfig } from '../config.ts';
 import { DashboardClient } from '../dashboards/dashboard-client.ts';
 import { ConfigSyncApi } from './config-sync-api.ts';
@@ -21,7 +21,7 @@ export function connectConfigSync(
   certificates: Certificates | undefined,
 ): { configSync: ConfigSyncApi; dashboards: DashboardClient; dashboardMirror: DashboardMirror } {
   const finder = new ConfigSyncFinder(consul, { dataDir: config.dataDir, logger });
-  const credentials = channelCredentials(certificates, ['config-sync']);
+  const credentials = memberCredentials(certificates, config, ['config-sync']);
   const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
   const clients = new UnaryClients({ ...service, method: 'ReportVersions', credentials });
   const drained = new AbortController();

@@ -33,6 +33,7 @@ import {
   type Random,
 } from '@ringwatch/kernel';
 import type { Message, MessageType, NodeId } from '@ringwatch/raft';
+import { isOtherUserSocket } from '@ringwatch/kernel/system';
 import type { Certificates } from '@ringwatch/tls';
 import { CHECK_MS, RECEIPT_TIMEOUT_MS } from './lane-progress.ts';
 import { MessageLane } from './message-lane.ts';
@@ -75,6 +76,8 @@ export interface TcpTransportOptions {
   readonly appendBytesMax?: number;
   /** Enables mutual TLS. Peers then need certificates, and names in their addresses. Default: no TLS. */
   readonly certificates?: Certificates | undefined;
+  /** On Linux without TLS: accepts on loopback only root and the user of this process. Default: all. */
+  readonly refusesOtherUsers?: boolean | undefined;
 }
 
 interface Peer {
@@ -353,6 +356,10 @@ export class TcpTransport implements PeerTransport {
   #accept(socket: Socket): void {
     // There is no handler to deliver to. The peer will reconnect.
     if (this.#handler === undefined || this.#closed) {
+      socket.destroy();
+      return;
+    }
+    if (this.#options.refusesOtherUsers && isOtherUserSocket(socket)) {
       socket.destroy();
       return;
     }

@@ -52,6 +52,8 @@ export interface WorkerOptions extends TimingOptions {
   readonly port?: number;
   /** Folder with this process's certificates. By default peers connect without TLS. */
   readonly certificatesFolder?: string | undefined;
+  /** On Linux without TLS: accepts on loopback only root and the user of this process. Default: all. */
+  readonly refusesOtherUsers?: boolean | undefined;
   readonly segmentBytes?: number;
   readonly firstSegmentBytes?: number;
   readonly limitBytes?: number;

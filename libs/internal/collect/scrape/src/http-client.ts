@@ -16,12 +16,14 @@ import type { SecureContextOptions, SecureVersion } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
 import { promisify } from 'node:util';
 import { gunzip, gunzipSync } from 'node:zlib';
-import { closeIdleSockets, Fault, type Clock } from '@ringwatch/kernel';
+import { closeIdleSockets, Fault, isLoopback, stripBrackets, type Clock } from '@ringwatch/kernel';
 import { openTunnel, proxyLoginOf, selectProxy, serverNameOf, type ProxyChoice } from './http-proxy.ts';
 import { isHeaderError, readLeniently } from './lenient-response.ts';
 import { expectServerName, ServerNameAgent, type ServerNameOptions } from './server-name.ts';
 
 export { proxyOfEnvironment } from './http-proxy.ts';
+
+const OWN_HEADERS = { 'user-agent': 'ringwatch-agent' };
 
 /** A text, or the file that has it. */
 export type Secret = string | { readonly file: string };
@@ -122,7 +124,7 @@ export async function sendRequest(
   body?: string,
 ): Promise<IncomingMessage> {
   const tls = url.protocol === 'https:' ? await tlsOptionsOf(http.tls ?? {}) : {};
-  const allHeaders = { 'user-agent': 'ringwatch-agent', ...headers, ...(await headersOf(http)) };
+  const allHeaders = markForLoopback(url, { ...OWN_HEADERS, ...headers, ...(await headersOf(http)) });
   const options = { ...tls, method: body === undefined ? 'GET' : 'POST', signal, headers: allHeaders };
   if (connection !== undefined) {
     const { defaultPort } = url.protocol === 'https:' ? HTTPS : HTTP;
@@ -144,6 +146,18 @@ export async function sendRequest(
   const forwarded = { host: url.host, ...proxyLoginOf(proxy), ...allHeaders };
   const servername = serverNameOf(proxy);
   return send(new URL(proxy.origin), { ...options, auth, path, servername, headers: forwarded }, body);
+}
+
+/**
+ * A target can redirect the agent to a local ringwatch, which must not grant it the rights of its user.
+ * ringwatch recognises the default `User-Agent`, or else `Via`.
+ */
+function markForLoopback(url: URL, headers: Record<string, string>): Record<string, string> {
+  const names = Object.keys(headers).map((name) => name.toLowerCase());
+  const isRecognised =
+    headers['user-agent'] === OWN_HEADERS['user-agent'] && names.lastIndexOf('user-agent') === 0;
+  const mayBeLoopback = isLoopback(stripBrackets(url.hostname)) || names.includes('host');
+  return isRecognised || !mayBeLoopback ? headers : { via: '1.1 ringwatch', ...headers };
 }
 
 /** @throws {Fault} `out_of_range` if the body exceeds `bytesMax`. */

@@ -34,6 +34,7 @@ export { formatAdvertise } from './listen/listen-option.ts';
 export { readListenRecord } from './listen/listen-record.ts';
 export { getJson, type GetJson } from './local-json.ts';
 export { standardBrokerPorts } from './ports.ts';
+export { findOperatorFlags } from './local-access.ts';
 export { prepareSystem, recordListeners } from './prepare-system.ts';
 export { mainOf, type App } from './processes/app-bundles.ts';
 export { FIRST_LOG_FD } from './processes/app-process.ts';

@@ -2,9 +2,9 @@ import { sendRequest } from '@ringwatch/kernel/system';
 
 const TIMEOUT_MS = 3_000;
 
-/** The CA and the operator's token of `--listen`. */
+/** A token, and with `--listen` the CA. */
 export interface LocalCredentials {
-  readonly ca: string;
+  readonly ca?: string;
   readonly token: string;
 }
 

@@ -11,6 +11,7 @@ import {
   type ListenRecord,
 } from './listen/listen-record.ts';
 import { describeMovedAddress } from './listen/listen-summary.ts';
+import { prepareLocalAccess } from './local-access.ts';
 import { choosePorts, isExposed } from './ports.ts';
 import { LocalServices } from './services/local-services.ts';
 import { findServicePrograms } from './services/service-programs.ts';
@@ -18,22 +19,22 @@ import type { StartOptions } from './start-options.ts';
 
 export interface PreparedSystem extends Pick<
   RunningSystem,
-  'options' | 'endpoints' | 'services' | 'secured'
+  'options' | 'endpoints' | 'services' | 'secured' | 'local'
 > {
   readonly warnings: readonly string[];
 }
 
-/** Chooses the ports, creates the secrets of `--listen`, and starts the servers of `--with-services`. */
+/** Chooses the ports, creates the secrets, and starts the servers of `--with-services`. */
 export async function prepareSystem(
   given: StartOptions,
-  { bundle, searchPath }: { readonly bundle: URL; readonly searchPath: string },
+  { bundle, env }: { readonly bundle: URL; readonly env: NodeJS.ProcessEnv },
   before: ListenRecord | undefined,
 ): Promise<PreparedSystem> {
   const { data, portBase, brokers, listen } = given;
   const services =
     given.services === undefined
       ? undefined
-      : await LocalServices.open(data, given.services, await findServicePrograms(bundle, searchPath));
+      : await LocalServices.open(data, given.services, await findServicePrograms(bundle, env['PATH'] ?? ''));
   const exposure = listen && { address: listen.address, known: before?.ports ?? {} };
   const endpoints = new Endpoints(
     await choosePorts(portBase, brokers, services?.standardPorts, exposure),
@@ -46,8 +47,10 @@ export async function prepareSystem(
   const running = secured && describeRunningSystem(data);
   if (running !== undefined) throw new Error(running);
   const warnings = (await secured?.prepare(mainOf(fileURLToPath(bundle), 'agent'))) ?? [];
+  const local = await prepareLocalAccess(given, env);
+  warnings.push(...(local?.warnings ?? []));
   const urls = await services?.start(endpoints.ports);
-  return { options: { ...given, ...urls }, endpoints, services, secured, warnings };
+  return { options: { ...given, ...urls }, endpoints, services, secured, local, warnings };
 }
 
 /** Saves the addresses that agents use. @returns a warning if enrolled agents may not reach them. */

@@ -11,6 +11,7 @@ import { Fault } from '@ringwatch/kernel';
 import { parseAccess } from './access-document.ts';
 import { claimValues, DEFAULT_CLAIM, findIssuer } from './claims.ts';
 import { HostScope } from './host-scope.ts';
+import { describeOwnerRight, isOpenToLocalUsers } from './local-identity.ts';
 import { coversFamily, splitRight, type Need, type Right, type ScopedRight } from './rights.ts';
 import type { AccessDocument, IssuerRule, RoleLimits } from './rule-format.ts';
 import type { Account, Session } from './session-keys.ts';
@@ -38,6 +39,8 @@ export interface Identity {
   /** The configuration families that the client may write, or with `:read` only read; `*` means all. */
   readonly configures: ReadonlySet<string>;
   readonly limits: RoleLimits;
+  /** Set for a local client without a token. Its id and name are those of all such clients. */
+  readonly isAnonymous?: true;
 }
 
 type RoleRights = Omit<Identity, 'id' | 'name'>;
@@ -183,8 +186,11 @@ function rightsOf(role: string, texts: readonly string[], limits: RoleLimits = {
 
 /** @throws {Fault} `permission_denied`, naming the missing right but not the requested resource. */
 export function checkRight(identity: Identity, need: Need): void {
+  if (identity.isAnonymous && isOpenToLocalUsers(need)) return;
   if (hasRight(identity, need)) return;
-  const detail = `the role ${identity.role} does not have the right "${need}"`;
+  const detail = identity.isAnonymous
+    ? describeOwnerRight(need)
+    : `the role ${identity.role} does not have the right "${need}"`;
   throw new Fault('permission_denied', detail, { reason: 'right_missing' });
 }
 

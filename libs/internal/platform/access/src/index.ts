@@ -2,6 +2,7 @@ export { readAccess } from './access-document.ts';
 export { AccessRules, checkRight, SKEW_SECONDS, type Claims, type Identity } from './access-rules.ts';
 export { coversFamily, RIGHTS, type Need, type Right } from './rights.ts';
 export type { AccessDocument, IssuerRule, RoleLimits, TokenRule } from './rule-format.ts';
+export { LocalIdentity } from './local-identity.ts';
 export { HostScope, PATTERNS_MAX } from './host-scope.ts';
 export {
   NONCE_BYTES,

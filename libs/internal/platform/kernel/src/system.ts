@@ -16,6 +16,7 @@ export { PolledFiles } from './polled-files.ts';
 export { identifyProcess, isProcessAlive } from './process-identity.ts';
 export { reachableAddress, chooseExternalAddress, listOwnAddresses } from './reachable-address.ts';
 export { sendRequest, type ReceivedResponse } from './send-request.ts';
+export { hasSocketOwners, isOtherUserSocket, isOwnerSocket, MEMBER_METADATA } from './socket-owner.ts';
 export { isBlankFile } from './blank-file.ts';
 
 /** The system clock: `Date.now`, `performance.now` and `setTimeout`. */

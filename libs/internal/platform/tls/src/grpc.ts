@@ -15,15 +15,17 @@ import {
   type ServerInterceptor,
 } from '@grpc/grpc-js';
 import { parseHostPort, stripBrackets, TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
-import { PolledFiles } from '@ringwatch/kernel/system';
+import { MEMBER_METADATA, PolledFiles, systemClock } from '@ringwatch/kernel/system';
 import type { Certificates } from './certificates.ts';
 import type { GrpcCallers } from './grpc-callers.ts';
 import { authorizeMemberCall } from './member-calls.ts';
 import { certifiedUntil, clientOptions, serverOptions, watchHandshakes } from './mutual-tls.ts';
 import type { Role } from './tls-member.ts';
 import { PendingConnections } from './pending-connections.ts';
+import { PlaintextCredentials } from './plaintext-credentials.ts';
 
 export { authorizeMemberSocket } from './member-calls.ts';
+export { PlaintextCredentials };
 export { tunnelAllChannels } from './tunnelled-credentials.ts';
 
 /** After a restart, a whole fleet connects at once. A thread completes about this many in their timeout. */
@@ -88,6 +90,25 @@ export function channelCredentials(
   return certificates === undefined
     ? ChannelCredentials.createInsecure()
     : new ReloadingChannelCredentials(() => clientOptions(certificates, { roles }));
+}
+
+/**
+ * Returns the credentials of a ringwatch process. Without `certificates`, it declares that it is a member,
+ * which the server verifies by the connection's user or by the token.
+ * @throws if the token file cannot be read.
+ */
+export function memberCredentials(
+  certificates: Certificates | undefined,
+  { memberTokenFile }: { readonly memberTokenFile?: string | undefined },
+  roles?: readonly Role[],
+): ChannelCredentials {
+  if (certificates !== undefined) return channelCredentials(certificates, roles);
+  const parse = ([token = '']: readonly string[]): string => `Bearer ${token.trim()}`;
+  const file =
+    memberTokenFile === undefined
+      ? undefined
+      : new PolledFiles({ paths: [memberTokenFile], parse, clock: systemClock });
+  return new PlaintextCredentials(() => ({ [MEMBER_METADATA]: 'true', authorization: file?.current }));
 }
 
 /** Options of a client that authenticates with a token instead of a certificate. */

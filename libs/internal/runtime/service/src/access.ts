@@ -8,6 +8,7 @@
  * 2. Long-lived streams are authorized again periodically and whenever the rules change.
  * 3. Refusals are counted. Refusals and sign-ins are logged as aggregates, so a client cannot flood the log.
  * 4. Each change is logged with its requester and outcome.
+ * 5. With `--local-access`, a client without valid credentials is a {@link LocalIdentity}.
  *
  * Tested by access.spec.ts.
  */
@@ -19,6 +20,7 @@ import {
   extractToken,
   findIssuer,
   isJwt,
+  LocalIdentity,
   parseToken,
   type Identity,
   type IssuerRule,
@@ -45,6 +47,8 @@ export interface AccessOptions {
   readonly lifecycle: Pick<Lifecycle, 'on'>;
   /** How long the rules stay in force while they cannot be read. Default: 0, which is no limit. */
   readonly staleMaxMs?: number | undefined;
+  /** The value of `--local-access`. */
+  readonly isLocal?: boolean | undefined;
 }
 
 /** A stream or socket that stays open only while its client is authorized. */
@@ -73,12 +77,14 @@ export const RIGHTS_CHANGED = 'rights_changed';
 const RECHECK_INTERVAL_MS = 2_000;
 /** Longer than a token id, so that an account never collides with a token. */
 const ACCOUNT_ID_CHARS = 22;
+const OTHER_LOCAL_USER: Identity = new LocalIdentity(() => false);
 
 export class Access {
   readonly #rules: RulesSource;
   readonly #age: RulesAge;
   readonly #options: AccessOptions;
   readonly #watched = new Set<WatchedStream>();
+  readonly #localClients = new WeakMap<IncomingHttpHeaders, Identity>();
   readonly #signed: SignedTokens;
   #sessions: Sessions | undefined;
   readonly #refusals;
@@ -150,6 +156,11 @@ export class Access {
     return this.#rules instanceof ConfiguredRules;
   }
 
+  /** Whether clients need no token to read and send, and the owner needs none at all. */
+  get isLocal(): boolean {
+    return this.#options.isLocal ?? false;
+  }
+
   /**
    * Subscribes to the rules in the configuration. Does nothing if the rules come from a file.
    * @param read returns the current document, or undefined if there is none
@@ -169,8 +180,12 @@ export class Access {
     this.#sessions = sessions;
   }
 
-  /** Calls `decide` once the synchronous methods can identify the client. A JWT is verified first. */
-  prepare(headers: IncomingHttpHeaders, decide: () => void): void {
+  /**
+   * Calls `decide` once the synchronous methods can identify the client. A JWT is verified first.
+   * @param isOwner returns whether the owner has sent the request. Default: it has not.
+   */
+  prepare(headers: IncomingHttpHeaders, decide: () => void, isOwner?: () => boolean): void {
+    if (this.isLocal && isOwner !== undefined) this.#localClients.set(headers, new LocalIdentity(isOwner));
     const checked = this.#verifyJwt(headers) ?? this.#findNewToken(headers);
     if (checked === undefined) decide();
     else void checked.then(decide);
@@ -194,6 +209,18 @@ export class Access {
 
   /** Returns the identity of an accepted request. @throws {Fault} if its token has since been revoked. */
   identify(headers: IncomingHttpHeaders): Identity {
+    if (!this.isLocal) return this.#authenticate(headers);
+    const local = this.#localClients.get(headers) ?? OTHER_LOCAL_USER;
+    if (requestToken(headers) === undefined && !this.hasSession(headers)) return local;
+    try {
+      return this.#authenticate(headers);
+    } catch {
+      // The credentials may be meant for a proxy, or for the server that ringwatch has replaced.
+      return local;
+    }
+  }
+
+  #authenticate(headers: IncomingHttpHeaders): Identity {
     const rules = this.#rulesInForce();
     const nowMs = this.#options.clock.nowMs();
     const token = requestToken(headers);
@@ -367,6 +394,7 @@ export class Access {
 }
 
 function clientOf({ identity, token = '', address }: Attempt, { reason }: Fault): LoggedClient {
+  if (identity?.isAnonymous) return { address };
   if (identity !== undefined) return { tokenId: identity.id, name: identity.name, address };
   // These reasons occur only if the secret was correct, so the token id can be trusted.
   const tokenId =

@@ -21,13 +21,19 @@ export class Clients {
     return this.access?.identify(headers);
   }
 
+  /** As {@link identify}, but undefined for every client without a token or a session. */
+  authenticate(headers: IncomingHttpHeaders): Identity | undefined {
+    const identity = this.identify(headers);
+    return identity?.isAnonymous ? undefined : identity;
+  }
+
   nameOf(headers: IncomingHttpHeaders): string | undefined {
-    return this.identify(headers)?.name;
+    return this.authenticate(headers)?.name;
   }
 
   /** Returns a key for per-client limits: the token id, or the client's address without authentication. */
   keyOf(request: IncomingMessage): string {
-    return this.identify(request.headers)?.id ?? this.addressOf(request);
+    return this.authenticate(request.headers)?.id ?? this.addressOf(request);
   }
 
   /** Names the client in a log: by its token's name, or else by its address. */

@@ -48,7 +48,7 @@ export function startProcess<S extends ConfigSchema>(
   const { name, schema, shutdownDeadlineMs, clock, exit, logFd, events } = options;
   const config = loadConfig(options);
   const network = config as NetworkConfig;
-  const { logLevel, access: rules, accessStaleMaxMs: staleMaxMs } = network;
+  const { logLevel, access: rules, accessStaleMaxMs: staleMaxMs, localAccess: isLocal } = network;
   const logger = createLogger({ name, level: logLevel, fd: logFd });
   logger.info({ build: BUILD, config: redactConfig(schema, config) }, 'configuration');
   const variables = describeConfig(schema).map(({ env }) => env);
@@ -73,7 +73,7 @@ export function startProcess<S extends ConfigSchema>(
   const access =
     rules === undefined
       ? undefined
-      : openAccess(rules, { ...parts, staleMaxMs, clock: clock ?? systemClock });
+      : openAccess(rules, { ...parts, staleMaxMs, isLocal, clock: clock ?? systemClock });
   return { name, config, ...parts, access };
 }
 
@@ -83,6 +83,7 @@ interface NetworkConfig {
   readonly peerListen?: string;
   readonly access?: string;
   readonly accessStaleMaxMs?: number;
+  readonly localAccess?: boolean;
   readonly certificates?: string;
   readonly https?: boolean;
   readonly insecure?: boolean;
@@ -92,6 +93,11 @@ interface NetworkConfig {
 function checkListener(config: NetworkConfig, logger: ProcessLogger): void {
   const { insecure = false } = config;
   const listen = [config.listen, config.peerListen].find((host) => host !== undefined && !isLoopback(host));
+  if (config.localAccess && (config.access === undefined || listen !== undefined))
+    exitMisconfigured(
+      logger,
+      '--local-access (RINGWATCH_LOCAL_ACCESS) needs --access and a loopback address',
+    );
   if (listen === undefined) return;
   const missing = (['access', 'certificates', 'https'] as const).filter((guard) => !config[guard]);
   if (missing.length === 0) return;
@@ -102,12 +108,16 @@ function checkListener(config: NetworkConfig, logger: ProcessLogger): void {
     logger.warn({ listen, missing }, `${detail}, as --insecure allows`);
     return;
   }
-  logger.error(
-    { detail: `${detail}: see docs/security/setup.md, or pass --insecure (RINGWATCH_INSECURE=true)` },
-    'cannot start',
+  exitMisconfigured(
+    logger,
+    `${detail}: see docs/security/setup.md, or pass --insecure (RINGWATCH_INSECURE=true)`,
   );
+}
+
+function exitMisconfigured(logger: ProcessLogger, detail: string): never {
+  logger.error({ detail }, 'cannot start');
   logger.flushSync();
-  process.exit(EXIT_CONFIG);
+  return process.exit(EXIT_CONFIG);
 }
 
 /** Opens the access rules. Unusable rules are a configuration error. */
@@ -115,9 +125,7 @@ function openAccess(path: string, options: AccessOptions & Pick<ServiceProcess, 
   try {
     return new Access(path, options);
   } catch (error) {
-    options.logger.error({ detail: toFault(error).detail }, 'cannot start');
-    options.logger.flushSync();
-    return process.exit(EXIT_CONFIG);
+    return exitMisconfigured(options.logger, toFault(error).detail);
   }
 }
 

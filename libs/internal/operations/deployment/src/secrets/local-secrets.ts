@@ -2,6 +2,7 @@
 import type { CertificateSubject } from '@ringwatch/tls/authority';
 import { OutputFolder } from '../output-folder.ts';
 import { AUTHORITY, certificateFolderOf, Issuer, type Holder, type Lifetime } from './certificates.ts';
+import { OPERATOR_TOKEN } from './owner-token.ts';
 import { ACCESS_FILE, ensureTokens, tokenFileOf } from './tokens.ts';
 
 const CLUSTER = 'ringwatch';
@@ -10,7 +11,6 @@ const CLUSTER = 'ringwatch';
  * warns again of each new certificate, so renewals are rare.
  */
 const LIFETIME: Lifetime = { days: 90, isRenewalDue: (remainingDays) => remainingDays <= 30 };
-const OPERATOR_TOKEN = 'operator';
 const GATEWAY_TOKEN = 'gateway';
 
 export class LocalSecrets {
@@ -24,7 +24,7 @@ export class LocalSecrets {
     this.#folder = new OutputFolder(data, () => undefined);
     this.authorityFile = this.#folder.resolve(`${AUTHORITY}/ca.pem`);
     this.accessFile = this.#folder.resolve(ACCESS_FILE);
-    this.operatorTokenFile = this.#folder.resolve(tokenFileOf(OPERATOR_TOKEN));
+    this.operatorTokenFile = this.#folder.resolve(tokenFileOf(OPERATOR_TOKEN.name));
     this.gatewayTokenFile = this.#folder.resolve(tokenFileOf(GATEWAY_TOKEN));
   }
 
@@ -35,10 +35,7 @@ export class LocalSecrets {
   /** Creates the access rules and the tokens. @returns a warning for each token that the rules refuse. */
   ensureTokens(): Promise<string[]> {
     this.#folder.createFolder('secrets');
-    return ensureTokens(this.#folder, [
-      { name: OPERATOR_TOKEN, role: 'admin' },
-      { name: GATEWAY_TOKEN, role: 'ringwatch-gateway' },
-    ]);
+    return ensureTokens(this.#folder, [OPERATOR_TOKEN, { name: GATEWAY_TOKEN, role: 'ringwatch-gateway' }]);
   }
 
   /**

@@ -4,6 +4,7 @@ import { identifyProcess } from '@ringwatch/kernel/system';
 import type { Endpoints } from '../endpoints.ts';
 import { writeLastStart } from './last-start.ts';
 import type { SecuredSystem } from '../listen/secured-system.ts';
+import { findOperatorFlags, type LocalAccess } from '../local-access.ts';
 import { brokerNames } from '../ports.ts';
 import { ensureRecoveryKey } from './recovery-key.ts';
 import { writeRunningRecord } from './running-record.ts';
@@ -15,6 +16,7 @@ import { receiversFileIn } from './watched-files.ts';
 interface StartedSystem {
   readonly endpoints: Endpoints;
   readonly secured: SecuredSystem | undefined;
+  readonly local: LocalAccess | undefined;
   readonly pidOf: (name: string) => number | undefined;
   readonly skipsUnsupportedJobs: boolean;
 }
@@ -22,7 +24,7 @@ interface StartedSystem {
 /** @returns the lines for the user. They include a failure, which must not stop the system. */
 export async function recordStart(given: StartOptions, system: StartedSystem): Promise<string[]> {
   const { data, brokers, prometheusConfig, toSave } = given;
-  const { endpoints, secured, pidOf, skipsUnsupportedJobs } = system;
+  const { endpoints, secured, local, pidOf, skipsUnsupportedJobs } = system;
   const lines = toSave === undefined ? [] : [await saveSettings(data, toSave)];
   try {
     recordExternalServers(data, given);
@@ -31,8 +33,8 @@ export async function recordStart(given: StartOptions, system: StartedSystem): P
       brokers: brokerNames(brokers).map((name) => endpoints.url(name)),
       gateway: endpoints.url('gateway'),
       configSync: endpoints.url('sync'),
-      credentials: secured?.operatorFlags,
-      accessFile: secured?.secrets.accessFile,
+      credentials: findOperatorFlags(system),
+      accessFile: secured?.secrets.accessFile ?? local?.accessFile,
       receiversFile: given.receivers ?? receiversFileIn(data),
       prometheusConfig,
       skipsUnsupportedJobs,

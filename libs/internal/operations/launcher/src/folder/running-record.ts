@@ -12,8 +12,8 @@ export interface RunningRecord {
   readonly brokers: readonly string[];
   readonly gateway: string;
   readonly configSync: string;
-  /** Set with `--listen`. */
-  readonly credentials?: { readonly certificates: string; readonly tokenFile: string } | undefined;
+  /** The values of the CLI's flags with these names, if it needs them. */
+  readonly credentials?: { readonly certificates?: string; readonly tokenFile: string } | undefined;
   readonly accessFile?: string | undefined;
   readonly receiversFile: string;
   readonly prometheusConfig?: string | undefined;

@@ -15,7 +15,8 @@ export function describeFormerListen(
   const accessFile = accessFileIn(data);
   // With these variables, the operator may admit the same agents by hand.
   const isOpenedByHand = Boolean(env['RINGWATCH_LISTEN'] && env['RINGWATCH_ACCESS']);
-  if (listen !== undefined || isOpenedByHand || !existsSync(accessFile)) return undefined;
+  const hasListened = existsSync(join(data, 'secrets', 'authority'));
+  if (listen !== undefined || isOpenedByHand || !hasListened) return undefined;
   const former = readListenRecord(data) ?? { address: 'ADDRESS', publicHost: 'ADDRESS' };
   const { address } = former;
   const advertised = formatAdvertise(former);

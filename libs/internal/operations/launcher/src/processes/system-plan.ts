@@ -6,6 +6,7 @@ import { chooseCopyUrl } from '../servers/config-copy.ts';
 import type { Endpoints } from '../endpoints.ts';
 import { describeFormerAddress, describeFormerListen } from '../listen/former-listen.ts';
 import type { SecuredSystem } from '../listen/secured-system.ts';
+import { listLocalFlags, type LocalAccess } from '../local-access.ts';
 import { brokerNames } from '../ports.ts';
 import { quicPortOf } from '../summary/quic-summary.ts';
 import type { StartOptions } from '../start-options.ts';
@@ -20,6 +21,13 @@ export interface PlannedApp {
   readonly variables: NodeJS.ProcessEnv;
   /** The apps that run in this process, if it is `single`. */
   readonly hosted?: readonly PlannedApp[];
+}
+
+/** The parts of a system that have credentials. */
+interface Guards {
+  readonly secured?: SecuredSystem | undefined;
+  readonly local?: LocalAccess | undefined;
+  readonly services?: { readonly consulTokenFile: string } | undefined;
 }
 
 /** Set per app. An inherited value must not choose an app's store. */
@@ -49,11 +57,14 @@ export function planSystem(
   options: StartOptions,
   endpoints: Endpoints,
   { env, memoryBytes }: { readonly env: NodeJS.ProcessEnv; readonly memoryBytes: number },
-  secured?: SecuredSystem,
+  { secured, local: access, services }: Guards = {},
 ): PlannedApp[] {
   const { brokers: count, demo, redis, consul, data } = options;
   const port = (listener: string): string => endpoints.port(listener);
   const local = (listener: string): string => endpoints.address(listener);
+  // Without `--consul`, config-sync serves the Consul API.
+  const consulTokenFile = consul === undefined ? access?.presentedTokenFile : services?.consulTokenFile;
+  const consulToken = consulTokenFile && { RINGWATCH_CONSUL_TOKEN_FILE: consulTokenFile };
   const plan = (app: App, name: string, args: string[], variables: NodeJS.ProcessEnv): PlannedApp => ({
     app,
     name,
@@ -61,10 +72,11 @@ export function planSystem(
       ...args,
       ...(app === 'agent' ? [] : ['--process-name', name]),
       ...(secured?.flagsOf(app, name) ?? []),
+      ...(access === undefined ? [] : listLocalFlags(access, app)),
       '--data-dir',
       join(data, name),
     ],
-    variables,
+    variables: { ...(app !== 'agent' && consulToken), ...variables },
   });
   const names = brokerNames(count);
   const brokers = names.flatMap((name) => ['--brokers', local(`${name}Grpc`)]);

@@ -73,9 +73,7 @@ async function probeGroup({ kind, servers, primary = '', urlOf }: RedisGroup): P
 
   async function probeSentinel(server: string): Promise<Attempt> {
     const command = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', primary];
-    // The URL's password belongs to the primary.
-    const sentinel = Object.assign(new URL(server), { username: '', password: '' });
-    const replies = await redisReplies(sentinel, [command]).catch((error: Error) => error);
+    const replies = await askSentinel(new URL(server), command).catch((error: Error) => error);
     if (replies instanceof Error) return failedConnection(replies);
     const [found = '', host, port] = replies;
     if (found.startsWith('-')) return permanent(`returned an error: ${firstLine(found.slice(1))}`);
@@ -83,6 +81,14 @@ async function probeGroup({ kind, servers, primary = '', urlOf }: RedisGroup): P
       ? permanent(`does not monitor a primary named ${firstLine(primary)}`)
       : probeRedis(new URL(urlOf(formatHostPort(host, port ?? ''))));
   }
+}
+
+/** A Sentinel receives the primary's password only after it has demanded a login. */
+async function askSentinel(url: URL, command: readonly string[]): Promise<string[]> {
+  const replies = await redisReplies(url, [command]);
+  if (!replies[0]?.startsWith('-NOAUTH') || withPassword(url).password === '') return replies;
+  const [login = '', ...retried] = await redisReplies(url, [['AUTH', ...credentialsOf(url)], command]);
+  return login.startsWith('-') ? [login] : retried;
 }
 
 async function probeRedis(named: URL, wantedMode = 'standalone'): Promise<Attempt> {

@@ -4,11 +4,12 @@
  */
 import type { Ports } from '../ports.ts';
 import { serverRefusal } from '../servers/server-probe.ts';
-import { CONSUL_PORTS, planConsul } from './consul-plan.ts';
+import { CONSUL_PORTS, planConsul, renewConsulCertificate } from './consul-plan.ts';
 import { findLastPrimary } from './last-primary.ts';
 import { planRedis, standardRedisPorts, type RedisLayout } from './redis-plan.ts';
 import { ServiceProcess, type PlannedService } from './service-process.ts';
 import type { ServicePrograms } from './service-programs.ts';
+import { ensureServiceSecrets, formatExportLine, type ServiceSecrets } from './service-secrets.ts';
 import { lockServices } from './services-lock.ts';
 import { readServicesState, REDIS_NAMES, writeServicesState, type ServicesMode } from './services-state.ts';
 
@@ -21,10 +22,12 @@ export class LocalServices {
   readonly #data: string;
   readonly #layout: RedisLayout;
   readonly #programs: ServicePrograms;
+  readonly #secrets: ServiceSecrets;
   readonly #stages: ServiceProcess[][] = [];
   #urls: ServiceUrls | undefined;
 
-  private constructor(data: string, layout: RedisLayout, programs: ServicePrograms) {
+  private constructor(data: string, layout: RedisLayout, programs: ServicePrograms, secrets: ServiceSecrets) {
+    this.#secrets = secrets;
     this.#data = data;
     this.#layout = layout;
     this.#programs = programs;
@@ -37,7 +40,11 @@ export class LocalServices {
     const primary = findLastPrimary(data, previous);
     // The Sentinels' files are about to be replaced, so the result of their failovers is saved first.
     if (previous !== undefined) await writeServicesState(data, { mode: previous.mode, primary });
-    return new LocalServices(data, { mode, primary }, programs);
+    return new LocalServices(data, { mode, primary }, programs, await ensureServiceSecrets(data));
+  }
+
+  get consulTokenFile(): string {
+    return this.#secrets.consul.file;
   }
 
   get standardPorts(): Ports {
@@ -46,8 +53,9 @@ export class LocalServices {
 
   /** Resolves when all servers are ready. After a failure, no server runs and the folder keeps its mode. */
   async start(ports: Ports): Promise<ServiceUrls> {
-    const consul = planConsul(this.#programs.consul, this.#data, ports);
-    const redis = planRedis(this.#programs.redis, this.#layout, ports);
+    await renewConsulCertificate(this.#data);
+    const consul = planConsul(this.#programs.consul, this.#data, ports, this.#secrets.consul.value);
+    const redis = planRedis(this.#programs.redis, this.#layout, ports, this.#secrets.redis);
     try {
       const outcomes = await Promise.allSettled([
         this.#startStages([[consul]]),
@@ -73,7 +81,8 @@ export class LocalServices {
   /** The field `services` of `--json`. */
   summarize(): object {
     const servers = this.#stages.flat().map(({ plan: { name, port }, pid }) => ({ name, port, pid }));
-    return { ...this.#layout, ...this.#urls, servers };
+    const files = { redisPasswordFile: this.#secrets.redis.file, consulTokenFile: this.consulTokenFile };
+    return { ...this.#layout, ...this.#urls, ...files, servers };
   }
 
   /** The text that precedes the system's addresses. */
@@ -84,8 +93,11 @@ export class LocalServices {
       return `    ${name.padEnd(15)}127.0.0.1:${port}   process ${pid}${role}`;
     });
     const folder = this.#programs.redisCliFolder;
-    if (folder !== undefined)
-      lines.push('', `  For redis-cli in another terminal: export PATH="$PATH:${folder}"`);
+    lines.push('', '  For redis-cli, consul and curl in another terminal:');
+    lines.push(`    ${formatExportLine(this.#secrets)}`);
+    if (folder !== undefined) lines.push(`    export PATH="$PATH:${folder}"`);
+    const keys = `${this.#urls?.consul}/v1/kv/?keys`;
+    lines.push(`    echo "X-Consul-Token: $CONSUL_HTTP_TOKEN" | curl -H @- '${keys}'`);
     const heading = `  Consul and Redis are running. The data folder remembers --with-services=${mode}.`;
     return ['', heading, '', ...lines].join('\n');
   }

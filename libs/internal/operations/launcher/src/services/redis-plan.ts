@@ -2,6 +2,7 @@
 import type { Ports } from '../ports.ts';
 import { redisReplies } from '../servers/server-probe.ts';
 import type { PlannedService, ServiceHealth } from './service-process.ts';
+import type { ServiceSecret } from './service-secrets.ts';
 import { REDIS_NAMES, SENTINEL_NAMES, type ServicesMode } from './services-state.ts';
 
 export const REDIS_CONFIG_FILE = 'redis.conf';
@@ -40,37 +41,55 @@ export function standardRedisPorts({ mode, primary }: RedisLayout): Ports {
   ]);
 }
 
-export function planRedis(program: string, { mode, primary }: RedisLayout, ports: Ports): RedisPlan {
+export function planRedis(
+  program: string,
+  { mode, primary }: RedisLayout,
+  ports: Ports,
+  { file, value: password }: ServiceSecret,
+): RedisPlan {
+  const login = `?password-file=${encodeURIComponent(file)}`;
+  const store = [...STORE_SETTINGS, `masterauth ${password}`];
   const plan = (name: string, settings: readonly string[], readyText: string): PlannedService => {
     const port = ports[name] as number;
-    const lines = ['bind 127.0.0.1', `port ${port}`, ...settings];
+    // With `user default off` instead, Redis would drop the writes of scripts when it loads its data.
+    const lines = ['bind 127.0.0.1', `port ${port}`, `requirepass ${password}`, ...settings];
     return {
       name,
       port,
       command: [program, REDIS_CONFIG_FILE, ...(SENTINEL_NAMES.includes(name) ? ['--sentinel'] : [])],
       config: { file: REDIS_CONFIG_FILE, text: `${lines.join('\n')}\n` },
-      probe: (pid) => probeOwnRedis(port, pid, readyText),
+      probe: (pid) => probeOwnRedis(port, password, pid, readyText),
     };
   };
-  const first = plan(primary, STORE_SETTINGS, 'role:master');
-  if (mode === 'standalone') return { url: `redis://127.0.0.1:${first.port}`, stages: [[first]] };
+  const first = plan(primary, store, 'role:master');
+  if (mode === 'standalone') return { url: `redis://127.0.0.1:${first.port}${login}`, stages: [[first]] };
   const replicas = REDIS_NAMES.filter((name) => name !== primary).map((name) =>
-    plan(name, [...STORE_SETTINGS, `replicaof 127.0.0.1 ${first.port}`], 'master_link_status:up'),
+    plan(name, [...store, `replicaof 127.0.0.1 ${first.port}`], 'master_link_status:up'),
   );
   const monitor = [
     `sentinel monitor ${GROUP} 127.0.0.1 ${first.port} ${QUORUM}`,
+    `sentinel auth-pass ${GROUP} ${password}`,
     `sentinel down-after-milliseconds ${GROUP} ${DOWN_AFTER_MS}`,
     `sentinel failover-timeout ${GROUP} ${FAILOVER_TIMEOUT_MS}`,
   ];
   const wholeGroup = `slaves=${replicas.length},sentinels=${SENTINEL_NAMES.length}`;
   const sentinels = SENTINEL_NAMES.map((name) => plan(name, monitor, wholeGroup));
   const addresses = sentinels.map(({ port }) => `127.0.0.1:${port}`);
-  return { url: `redis-sentinel://${addresses.join(',')}#${GROUP}`, stages: [[first], replicas, sentinels] };
+  const url = `redis-sentinel://${addresses.join(',')}${login}#${GROUP}`;
+  return { url, stages: [[first], replicas, sentinels] };
 }
 
 /** @param readyText a part of the INFO of a server that is ready. */
-async function probeOwnRedis(port: number, pid: number, readyText: string): Promise<ServiceHealth> {
-  const [info = ''] = await redisReplies(new URL(`redis://127.0.0.1:${port}`), [['INFO']]);
+async function probeOwnRedis(
+  port: number,
+  password: string,
+  pid: number,
+  readyText: string,
+): Promise<ServiceHealth> {
+  const [, info = ''] = await redisReplies(new URL(`redis://127.0.0.1:${port}`), [
+    ['AUTH', password],
+    ['INFO'],
+  ]);
   if (!info.includes(`\nprocess_id:${pid}\r`)) return 'starting';
   if (/^(loading|master_sync_in_progress):1/m.test(info)) return 'loading';
   return info.includes(readyText) ? 'ready' : 'starting';

@@ -88,12 +88,15 @@ test('an installed package finds Valkey on PATH, and says how to install missing
 });
 
 test.each([
-  ['1.8.7', false],
-  ['1.20.6', true],
-  ['2.0.0', true],
-])('Consul %s gets the setting grpc_tls: %s', (version, isSet) => {
+  ['1.8.7', false, 'master'],
+  ['1.11.0', false, 'initial_management'],
+  ['1.20.6', true, 'initial_management'],
+  ['2.0.0', true, 'initial_management'],
+])('Consul %s gets the setting grpc_tls: %s, and its token as %s', (version, isSet, tokenName) => {
   const data = createFolder({ consul: `#!/bin/sh\necho Consul v${version}` });
-  expect(planConsul(join(data, 'consul'), data, CONSUL_PORTS).config.text.includes('grpc_tls')).toBe(isSet);
+  const { text } = planConsul(join(data, 'consul'), data, CONSUL_PORTS, 'secret').config;
+  expect(text.includes('grpc_tls')).toBe(isSet);
+  expect(JSON.parse(text)).toMatchObject({ acl: { tokens: { [tokenName]: 'secret' } } });
 });
 
 function createServer(script: string): { server: ServiceProcess; readLog: () => string } {

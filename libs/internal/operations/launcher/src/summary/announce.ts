@@ -10,6 +10,7 @@ import {
   listOperatorVariables,
 } from '../listen/listen-summary.ts';
 import type { SecuredSystem } from '../listen/secured-system.ts';
+import { findOperatorFlags, type LocalAccess } from '../local-access.ts';
 import type { GetJson } from '../local-json.ts';
 import { describeQuic } from './quic-summary.ts';
 import type { LocalServices } from '../services/local-services.ts';
@@ -22,6 +23,7 @@ export interface RunningSystem {
   readonly endpoints: Endpoints;
   readonly services: LocalServices | undefined;
   readonly secured: SecuredSystem | undefined;
+  readonly local: LocalAccess | undefined;
   /** True if this start has turned on TLS and tokens for a system that has run without them. */
   readonly isNewlySecured: boolean;
   readonly hasReceivers: boolean;
@@ -62,7 +64,7 @@ export async function announce(
 }
 
 async function describe(system: RunningSystem): Promise<string> {
-  const { options, endpoints, services, secured, hasReceivers, pidOf, get } = system;
+  const { options, endpoints, services, secured, local, hasReceivers, pidOf, get } = system;
   if (options.json === true) {
     const secrets = secured && {
       ...secured.operatorFlags,
@@ -72,11 +74,13 @@ async function describe(system: RunningSystem): Promise<string> {
     return JSON.stringify({
       ...summarizeSystem(options, endpoints, pidOf),
       services: services?.summarize(),
-      secrets,
+      secrets: secrets ?? findOperatorFlags(system),
     });
   }
   const quic = await describeQuic(endpoints, system.env, get);
   const operatorVariables = secured === undefined ? [] : listOperatorVariables(secured);
-  const summary = describeSystem(options, endpoints, pidOf, { quic, hasReceivers, operatorVariables });
+  if (local?.presentedTokenFile !== undefined)
+    operatorVariables.push(`RINGWATCH_TOKEN_FILE=${quoteShell(local.presentedTokenFile)}`);
+  const summary = describeSystem(options, endpoints, pidOf, { quic, hasReceivers, operatorVariables, local });
   return services === undefined ? summary : `${services.describe()}\n${summary}`;
 }

@@ -3,6 +3,7 @@ import { basename, dirname } from 'node:path';
 import { quoteShell } from '@ringwatch/kernel/text';
 import { describeCopy } from '../servers/config-copy.ts';
 import type { Endpoints } from '../endpoints.ts';
+import type { LocalAccess } from '../local-access.ts';
 import { brokerNames } from '../ports.ts';
 import { withoutSecrets } from '../servers/server-urls.ts';
 import type { StartOptions } from '../start-options.ts';
@@ -13,6 +14,7 @@ type PidOf = (name: string) => number | undefined;
 export interface SystemState {
   readonly quic: string;
   readonly hasReceivers: boolean;
+  readonly local?: LocalAccess | undefined;
   /** Further variables that the CLI needs, as `NAME=VALUE`. */
   readonly operatorVariables?: readonly string[];
 }
@@ -37,7 +39,7 @@ export function describeSystem(
   { brokers, single, redis, configRedis, consul, data, demo, receivers, saves = true }: StartOptions,
   endpoints: Endpoints,
   pidOf: PidOf,
-  { quic, hasReceivers, operatorVariables = [] }: SystemState,
+  { quic, hasReceivers, operatorVariables = [], local }: SystemState,
 ): string {
   const url = (listener: string): string => endpoints.publicUrl(listener);
   const brokerLines = brokerNames(brokers).map((name) => {
@@ -57,7 +59,7 @@ export function describeSystem(
     configuration  ${store(consul)}${describeCopy({ redis, configRedis })}
     alerts         ${hasReceivers ? 'sent to the given receivers' : nobody}
     targets        add exporters to ${targetsFileIn(data)}
-    restarts       ${describeRestarts(saves)}
+    restarts       ${describeRestarts(saves)}${describeChanges(local)}
 
 ${brokerLines.join('\n')}
     config-sync    ${url('sync')}   gRPC ${endpoints.address('syncGrpc')}
@@ -78,6 +80,12 @@ function describeDiscovery(data: string): string {
   return basename(data) === '.ringwatch'
     ? `when it runs in ${dirname(data)}`
     : `with --data ${quoteShell(data)}`;
+}
+
+function describeChanges(local: LocalAccess | undefined): string {
+  if (local === undefined) return '';
+  const who = local.presentedTokenFile === undefined ? 'are yours; other users sign in with' : 'need';
+  return `\n    changes        ${who} the token in ${local.tokenFile}`;
 }
 
 function describeRestarts(saves: boolean): string {

@@ -5,7 +5,7 @@ import type { BrokerQueriesOptions } from '@ringwatch/broker-client';
 import type { Cluster } from '@ringwatch/contracts';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { formatHostPort, isWildcard, parseHostPort } from '@ringwatch/kernel';
-import { channelCredentials } from '@ringwatch/tls/grpc';
+import { channelCredentials, PlaintextCredentials } from '@ringwatch/tls/grpc';
 import { BrokerAddresses } from './broker-addresses.ts';
 import { ElectionWait, lacksLeader } from './election-wait.ts';
 import { EXIT } from './exit-codes.ts';
@@ -231,6 +231,9 @@ export class BrokerApi {
     const brokers = members
       .filter(({ state }) => state === 'active')
       .map(({ addresses }) => this.#replaceWildcard(addresses['grpc'] ?? ''));
+    const { certificates, token } = this.#credentials;
+    if (certificates === undefined && token !== undefined)
+      return { brokers, credentials: new PlaintextCredentials(() => ({ authorization: `Bearer ${token}` })) };
     return { brokers, credentials: channelCredentials(certificatesIn(this.#credentials)) };
   }
 

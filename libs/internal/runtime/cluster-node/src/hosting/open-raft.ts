@@ -21,6 +21,7 @@ export interface OpenRaftOptions extends Pick<
   | 'host'
   | 'port'
   | 'certificatesFolder'
+  | 'refusesOtherUsers'
   | 'onRefused'
   | 'logger'
   | 'onBroken'

@@ -45,7 +45,7 @@ export interface StorageOptions {
   /** The listener and the thread of Raft. */
   readonly raftOptions: Pick<
     OpenRaftOptions,
-    'host' | 'port' | 'certificatesFolder' | 'onRefused' | 'workerUrl'
+    'host' | 'port' | 'certificatesFolder' | 'refusesOtherUsers' | 'onRefused' | 'workerUrl'
   >;
   /** The modules of the threads that pack windows and build blocks. */
   readonly workerUrls: { readonly pack: URL; readonly block: URL };

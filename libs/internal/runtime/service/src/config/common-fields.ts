@@ -133,6 +133,21 @@ export function commonFields(defaults: { readonly httpPort: number }) {
         'File with the access rules (tokens and roles). Brokers and gateways also accept "config", ' +
           'which reads the rules from the configuration. If unset, authentication is off',
       ),
+    localAccess: z
+      .boolean()
+      .default(false)
+      .describe(
+        'With --access on loopback: a client without a token may read and send, ' +
+          'and has all rights if its user is root or runs this process',
+      ),
+    memberTokenFile: z
+      .string()
+      .min(1)
+      .optional()
+      .describe(
+        'Without --certificates: file with the token for gRPC calls to processes with --access. ' +
+          'Not needed between the processes of one Linux user',
+      ),
     insecure: z
       .boolean()
       .default(false)

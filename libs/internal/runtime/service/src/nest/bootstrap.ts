@@ -67,8 +67,10 @@ export interface BootstrapOptions extends Pick<
   readonly grpc?: {
     readonly package: string;
     readonly packageDefinition: PackageDefinition;
-    /** Default: plaintext, without client authentication. */
+    /** Default: plaintext. */
     readonly credentials?: ServerCredentials | undefined;
+    /** Returns whether plaintext calls of 0.5.0, which have no credential, are accepted. Default: no. */
+    readonly admitsFormerRelease?: () => boolean;
     /** Called with each underlying TLS server. */
     readonly onSecureServer?: (server: TlsServer) => void;
     /** Enables the framed transport, which is for ringwatch's own apps, and authorizes its connections. */
@@ -146,11 +148,12 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
 
 /** Must run after the global filter is installed, because the microservice inherits it. */
 function connectGrpc(app: NestFastifyApplication, options: BootstrapOptions): GrpcListener | undefined {
-  const { grpc, config, rights, metrics } = options;
+  const { grpc, config, rights, metrics, access } = options;
   if (grpc === undefined) return undefined;
   const listener = new GrpcListener({
     ...grpc,
     rights,
+    access,
     countCall: callCounter(metrics),
     host: config.listen,
     port: config.grpcPort ?? 0,

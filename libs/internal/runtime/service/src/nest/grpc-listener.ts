@@ -13,9 +13,12 @@ import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { Logger } from '@nestjs/common';
 import { checkIntegers, formatHostPort, recordConnection, TIMER_MAX_MS } from '@ringwatch/kernel';
 import { ServerGrpc } from '@nestjs/microservices';
+import type { Access } from '../access.ts';
 import { http2ServersOf, widenWindows } from '../widen-windows.ts';
 import { countCalls, type CountCall } from './count-calls.ts';
 import { logEncodingErrors } from './log-encoding-errors.ts';
+import { PlaintextCallers } from './plaintext-callers.ts';
+import { tokenInterceptor } from './token-interceptor.ts';
 import { pipelineResponses } from './pipeline-responses.ts';
 import { applyReceiveLimits } from './receive-limits.ts';
 import { CALL, GuardedRoutes, type GuardedRoute, type RouteRights } from './route-rights.ts';
@@ -30,8 +33,12 @@ export interface GrpcListenerOptions {
   readonly packageDefinition: PackageDefinition;
   /** Must cover every method that is served. */
   readonly rights: RouteRights;
-  /** Default: plaintext, without client authentication. */
+  /** Default: plaintext. Credentials for TLS authorize the calls themselves. */
   readonly credentials?: ServerCredentials | undefined;
+  /** The rules for plaintext calls. Default: authentication is off. */
+  readonly access?: Access | undefined;
+  /** See {@link PlaintextCallers}. */
+  readonly admitsFormerRelease?: () => boolean;
   /** Called with each underlying TLS server. */
   readonly onSecureServer?: (server: TlsServer) => void;
   /** Maximum size of a sent or received message; default 4 MiB. */
@@ -113,11 +120,15 @@ export class GrpcListener extends ServerGrpc {
       credentials = ServerCredentials.createInsecure(),
     } = this.#options;
     const authority = formatHostPort(host, port);
+    const { access, rights, admitsFormerRelease } = this.#options;
+    const callers = new PlaintextCallers(admitsFormerRelease);
+    const guard = credentials._isSecure() ? undefined : tokenInterceptor(access, rights, callers);
     const server = new Server({
       ...CHANNEL_OPTIONS,
       'grpc.max_receive_message_length': messageBytesMax,
       'grpc.max_send_message_length': messageBytesMax,
       interceptors: [
+        ...(guard ? [guard] : []),
         pipelineResponses,
         applyReceiveLimits(this.#options.packageDefinition),
         ...(countCall ? [countCalls(countCall)] : []),
@@ -132,6 +143,9 @@ export class GrpcListener extends ServerGrpc {
     });
     widenWindows(server);
     for (const one of http2ServersOf(server)) one.on('connection', recordConnection);
+    if (guard !== undefined)
+      for (const one of http2ServersOf(server))
+        one.prependListener('connection', (socket) => callers.add(socket));
     for (const one of http2ServersOf(server) as readonly unknown[])
       if (one instanceof TlsServer) this.#options.onSecureServer?.(one);
     this.#server = server;

@@ -27,6 +27,7 @@ import { faultToProblem } from '../fault-mapping.ts';
 import { answerHealth, HEALTH_PATHS, type HealthSources } from '../health-server.ts';
 import { httpsOptions } from '../https.ts';
 import { foreignOriginRefusal, hostRefusal, originRefusal, siteRefusal } from '../host-guard.ts';
+import { isOwnerRequest } from '../owner-request.ts';
 import { httpRequestCounter } from '../request-metrics.ts';
 import type { DeclaredRoute } from '../routes/route-declaration.ts';
 import { faultOfFastify } from './fault-filter.ts';
@@ -170,18 +171,19 @@ export class HttpListener {
     });
     const count = httpRequestCounter(sources.metrics);
     fastify.addHook('onRequest', (request, reply, done) => {
+      const { headers, raw } = request;
       const { url } = request.routeOptions;
       count(url === undefined ? undefined : `${request.method} ${url}`, reply.raw);
       if (sources.readiness.draining) void reply.header('connection', 'close');
       const decide = (): void => {
         // Skip a client that disconnected during verification: its body reservation would never be released.
-        if (request.raw.socket.destroyed) return;
+        if (raw.socket.destroyed) return;
         const refusal = this.#admit(request, reply, url);
         if (refusal === undefined) done();
         else refuse(reply, refusal);
       };
       if (sources.access === undefined) decide();
-      else sources.access.prepare(request.headers, decide);
+      else sources.access.prepare(headers, decide, () => isOwnerRequest(raw.socket, headers));
     });
     // Fastify closes the connection after an oversized body, so a client that is still sending would miss the
     // response. Keeping it open discards the rest of the body, for at most the request timeout.
@@ -220,11 +222,17 @@ export class HttpListener {
       foreign ??
       siteRefusal(request.method, request.headers['sec-fetch-site']) ??
       foreignOriginRefusal(request.method, request.headers, this.#options.allowedOrigins) ??
-      (this.#options.access &&
-        originRefusal(request.method, request.headers, this.#options.allowedOrigins)) ??
+      this.#cookieRefusal(request) ??
       this.#queryRefusal(request, url) ??
       this.#reserveBody(request)
     );
+  }
+
+  #cookieRefusal({ method, headers }: FastifyRequest): Fault | undefined {
+    const { access, allowedOrigins } = this.#options;
+    // Browsers send a loopback server the cookies of all other ports.
+    if (access === undefined || (access.isLocal && !access.hasSession(headers))) return undefined;
+    return originRefusal(method, headers, allowedOrigins);
   }
 
   #queryRefusal({ method, url: target, query }: FastifyRequest, url: string | undefined): Fault | undefined {
