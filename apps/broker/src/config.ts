@@ -102,6 +102,11 @@ export const brokerConfig = z.object({
   ).meta({
     secret: true,
   }),
+  takeOverRedis: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('Id of the cluster whose Redis databases this cluster takes over; that cluster stops writing'),
   credentialsDir: z
     .string()
     .min(1)

@@ -185,7 +185,7 @@ export const statusAnswer = z
       description: 'Present if --host-retention-ms is shorter than the history retention',
     }),
     keySpaceWarning: z.string().optional().meta({
-      description: 'Present while another ringwatch system writes the same Redis database',
+      description: 'Present while a Redis database of this cluster belongs to another system',
     }),
     backends: z
       .array(backend)

@@ -45,6 +45,8 @@ export type KeyRef =
    * String: a random value that is created if missing. A changed value reveals that the database was wiped.
    */
   | { readonly kind: 'canary'; readonly beacon?: number }
+  /** String, JSON: the cluster that owns the database, and its brokers. */
+  | { readonly kind: 'owner' }
   /** Hash: the objects of one folder of a bucket. */
   | { readonly kind: 'block-folder'; readonly folder: string }
   /** String: one piece of an object of a bucket. */

@@ -78,6 +78,7 @@ describe('the bare profile builds the documented keys', () => {
     [keys.summary(7, 1_699_999_200, '1h'), 'monitor:summary:7:1699999200:1h'],
     [keys.watermark(7), 'monitor:watermark:7'],
     [keys.canary(), 'monitor:canary'],
+    [keys.owner(), 'monitor:owner'],
     [keys.config('brokers'), 'ringwatch:config:brokers'],
     [keys.configVersions('brokers'), 'ringwatch:config:brokers:versions'],
     [keys.configTombstones('brokers'), 'ringwatch:config:brokers:tombstones'],

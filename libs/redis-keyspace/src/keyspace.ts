@@ -140,6 +140,11 @@ export class Keyspace {
     return `${this.#prefix}monitor:canary${this.#beacon(beacon)}`;
   }
 
+  /** `monitor:owner` */
+  owner(): string {
+    return `${this.#prefix}monitor:owner`;
+  }
+
   /** The `beacon` arguments for {@link canary} and {@link watermark}: only undefined under `bare`. */
   get beacons(): readonly (number | undefined)[] {
     return this.profile === 'bare' ? [undefined] : Array.from(BEACON_TAGS.keys());
@@ -220,6 +225,8 @@ export class Keyspace {
         return this.watermark(ref.partition, ref.beacon);
       case 'canary':
         return this.canary(ref.beacon);
+      case 'owner':
+        return this.owner();
       case 'block-folder':
         return this.blockFolder(ref.folder);
       case 'block-piece':
@@ -314,6 +321,7 @@ function grammarOf(profile: KeyProfile): readonly Rule[] {
       beaconed(tag, { kind: 'watermark', partition: Number(partition) }),
     ),
     rule(`monitor:canary${beacon}`, (tag) => beaconed(tag, { kind: 'canary' })),
+    rule('monitor:owner', () => ({ kind: 'owner' })),
     rule(`monitor:block-folder:${host}`, (name) =>
       named(name, (folder) => ({ kind: 'block-folder', folder })),
     ),

@@ -58,6 +58,7 @@ export function lifetimeMsOf(kind: KeyKind, { rawMs, historyMs }: Retention): nu
     case 'block-folder': // Brokers delete a block when it expires.
     case 'block-piece':
     case 'canary':
+    case 'owner':
     case 'config':
     case 'config-versions':
     case 'config-tombstones':

@@ -70,6 +70,7 @@ export async function openBackup(
       self: membership.member.id,
       partitions,
       routing,
+      control,
       get isShared() {
         return settings.isShared;
       },

@@ -42,7 +42,7 @@ export class BrokerStatus {
     private readonly stores: {
       readonly store: MetricsStore;
       readonly storeSwitch?: Pick<StoreSwitch, 'describe' | 'phase'>;
-      readonly keySpace?: { readonly warning: string | undefined } | undefined;
+      readonly clusters?: { readonly refusal: string | undefined } | undefined;
     },
     private readonly settings: SettingsHolder,
     private readonly readAlerts: () => ControlState['alerts'],
@@ -192,7 +192,7 @@ export class BrokerStatus {
     return {
       ...this.options.health.read(),
       hostRetentionWarning,
-      keySpaceWarning: this.stores.keySpace?.warning,
+      keySpaceWarning: this.stores.clusters?.refusal,
     };
   }
 

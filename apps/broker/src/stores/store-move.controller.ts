@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Controller, Headers, Query } from '@nestjs/common';
-import { StoreMove } from '@ringwatch/cluster-node';
+import { Body, Controller, Headers, Query } from '@nestjs/common';
+import { movedGapSchema, movedGapsSchema, StoreMove } from '@ringwatch/cluster-node';
 import { Clients } from '@ringwatch/service';
 import { Route } from '@ringwatch/service/nest';
 import { z } from 'zod';
@@ -16,8 +16,7 @@ const primary = z.object({
   offset: z.number().optional(),
   replicatedOffset: z.number().optional(),
 });
-const replica = z.object({
-  partition: z.int(),
+const replica = movedGapSchema.extend({
   hosts: z.int(),
   remainingHosts: z.int(),
   bytes: z.record(z.string(), z.number()).meta({ description: 'The embedded size, by storage cluster' }),
@@ -44,6 +43,7 @@ const flag = z.enum(['true', 'false']).optional();
 const prepareQuery = z.strictObject({ retryProblems: flag });
 const stepQuery = z.strictObject({ work: z.coerce.number().positive() });
 const basisQuery = z.strictObject({ basis: z.string() });
+const cutOverBody = z.strictObject({ gaps: movedGapsSchema.optional() }).optional();
 const deleteQuery = z.strictObject({ dryRun: flag, acceptLoss: flag });
 
 /** Serves `ringwatch store move --from embedded` and `ringwatch store delete-embedded`. */
@@ -105,12 +105,14 @@ export class StoreMoveController {
     id: 'completeStoreMove',
     summary: 'Makes all brokers read from Redis. Every member must have confirmed its copy',
     query: basisQuery,
+    body: cutOverBody,
   })
   cutOver(
     @Headers() headers: IncomingHttpHeaders,
     @Query() { basis }: z.output<typeof basisQuery>,
+    @Body() body: z.output<typeof cutOverBody>,
   ): Promise<void> {
-    return this.move.cutOver(basis, this.clients.nameOf(headers));
+    return this.move.cutOver(basis, body?.gaps ?? [], this.clients.nameOf(headers));
   }
 
   @Route({

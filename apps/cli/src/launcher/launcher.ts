@@ -12,6 +12,7 @@ import { isBlankFile, NON_OWNER_PERMISSIONS } from '@ringwatch/kernel/system';
 import {
   announce,
   awaitLeaders,
+  checkCopy,
   checkRestore,
   checkServers,
   createWatchedFiles,
@@ -78,7 +79,11 @@ export async function launch(invocation: Invocation): Promise<void> {
     console.error('ringwatch: start ignores RINGWATCH_CONFIG, because a file configures a single process');
   for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
   await requireFiles(given);
-  const checkFolder = async () => [...checkRestore(given), ...(await checkServers(given, process.env))];
+  const checkFolder = async () => [
+    ...checkRestore(given),
+    ...(await checkCopy(given, process.env)),
+    ...(await checkServers(given, process.env)),
+  ];
   const outages = await checkFolder().catch((error: Error) => fail(EXIT.unavailable, error.message));
   const forgotten = describeForgotten(given);
   const conversion = describeConversion(given.data, given.services);

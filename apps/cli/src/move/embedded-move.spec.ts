@@ -5,11 +5,15 @@ import { EmbeddedMove } from './embedded-move.ts';
 const OPTIONS = { rate: 1e9, ignoredChecks: [], acceptsLoss: false };
 
 /** One broker per element of `problems`. Each needs one step, which adds `stepBytes` to Redis. */
-function createCluster(problems: readonly (string | undefined)[], { bytes = 10, stepBytes = 0 } = {}) {
+function createCluster(
+  problems: readonly (string | undefined)[],
+  { bytes = 10, stepBytes = 0, gaps = [{}] } = {},
+) {
   const state = { store: 'embedded', steps: 0 };
   const primary = { usedBytes: 0, limitBytes: 1_000, evictionPolicy: 'noeviction', hasAof: true };
+  const bodies: unknown[] = [];
   const status = async () => state;
-  const members = problems.map((problem) => {
+  const members = problems.map((problem, i) => {
     const replica = {
       partition: 0,
       hosts: 1,
@@ -17,14 +21,16 @@ function createCluster(problems: readonly (string | undefined)[], { bytes = 10, 
       bytes: { main: bytes },
       isVerified: false,
       problem,
+      ...gaps[i],
     };
-    const request = async (method: string, path: string) => {
+    const request = async (method: string, path: string, body?: { value: unknown }) => {
       if (method === 'GET')
         return {
           partitionCount: 1,
           replicas: [replica],
           destinations: [{ cluster: 'main', primaries: [primary] }],
         };
+      if (body !== undefined) bodies.push(body.value);
       if (path.includes('cut-over')) state.store = 'redis';
       if (!path.includes('steps')) return undefined;
       replica.isVerified = true;
@@ -40,7 +46,7 @@ function createCluster(problems: readonly (string | undefined)[], { bytes = 10, 
     member: (member: unknown) => member,
     reach: (member: unknown) => member,
   };
-  return { state, broker: broker as unknown as BrokerApi };
+  return { state, bodies, broker: broker as unknown as BrokerApi };
 }
 
 test('every replica is copied, and one intact replica suffices', async () => {
@@ -64,4 +70,14 @@ test.each([
   const { broker, state } = createCluster([undefined, undefined], sizes);
   await expect(new EmbeddedMove(broker, OPTIONS).run()).rejects.toThrow('raise maxmemory');
   expect(state).toEqual({ store: 'embedded', steps });
+});
+
+test.each([
+  [[{ lostUntil: 9 }, {}], []],
+  [[{ lostUntil: 9 }, { lostUntil: 5 }], [{ partition: 0, lostUntil: 5 }]],
+  [[{ keptSince: 9 }, { lostUntil: 5 }], [{ partition: 0, keptSince: 5 }]],
+])('Redis keeps the part of the gaps %j that every replica has', async (gaps, common) => {
+  const { broker, bodies } = createCluster([undefined, undefined], { gaps });
+  await new EmbeddedMove(broker, OPTIONS).run();
+  expect(bodies).toEqual([{ gaps: common }]);
 });

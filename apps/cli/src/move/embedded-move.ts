@@ -89,7 +89,8 @@ export class EmbeddedMove {
     const { api, status } = members[0] as Member;
     await Promise.all(members.map((member) => post(member.api, `confirm?basis=${status.basis}`)));
     logProgress('verified; waiting for Redis to persist and replicate the history');
-    await post(api, `cut-over?basis=${status.basis}`);
+    const gaps = groupReplicas(members).flatMap(findCommonGap);
+    await post(api, `cut-over?basis=${status.basis}`, { gaps });
   }
 
   async #readMembers(): Promise<Member[]> {
@@ -181,8 +182,8 @@ async function readStatus(api: BrokerApi): Promise<Status> {
   return (await api.request('GET', 'store/move')) as Status;
 }
 
-function post(api: BrokerApi, path: string): Promise<unknown> {
-  return api.request('POST', `store/move/${path}`, undefined, REQUEST_MS_MAX);
+function post(api: BrokerApi, path: string, value?: object): Promise<unknown> {
+  return api.request('POST', `store/move/${path}`, value && { headers: {}, value }, REQUEST_MS_MAX);
 }
 
 /** Returns the replicas of each partition. */
@@ -191,6 +192,14 @@ function groupReplicas(members: readonly Member[]): Replica[][] {
   for (const replica of members.flatMap(({ status }) => status.replicas))
     groups[replica.partition]?.push(replica);
   return groups;
+}
+
+/** Redis has the history of every replica, so it lacks only the range that all of them lack. */
+function findCommonGap(replicas: readonly Replica[], partition: number): object[] {
+  const end = Math.min(...replicas.map(({ lostUntil = 0, keptSince = 0 }) => Math.max(lostUntil, keptSince)));
+  if (end === 0) return [];
+  const lostUntil = Math.min(...replicas.map((replica) => replica.lostUntil ?? 0));
+  return [{ partition, ...(lostUntil > 0 && { lostUntil }), ...(end > lostUntil && { keptSince: end }) }];
 }
 
 function estimateBytes(members: readonly Member[], cluster: string): number {

@@ -2,7 +2,7 @@
 // @module-tag redis
 // @module-tag consul
 import { once } from 'node:events';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -116,13 +116,33 @@ test('a new folder starts on the Redis of a stopped system, and health names its
   await expect.poll(async () => (await other.run('health')).output, SOON).not.toContain(missing);
 });
 
-test('two systems that already share a database get a warning', async () => {
-  await shell.start();
-  await expect
-    .poll(() => other.run('health'), SOON)
-    .toMatchObject({
-      output: expect.stringContaining('writes the same Redis database'),
-    });
+test('the former owner is refused, until it takes its database back', async () => {
+  const refused = await shell.start();
+  expect(refused).toMatchObject(outcome(69, join(root, 'second')));
+  const [, id = ''] = /--take-over-redis (\w+)/.exec(refused.output) ?? [];
+  expect((await shell.start('--take-over-redis', id)).code).toBeUndefined();
+  expect(readSettingsFile()).not.toContain(id);
+  await expect.poll(() => other.run('health'), SOON).toMatchObject(outcome(1, join(root, 'first')));
+});
+
+test('a copied folder is refused beside its original, and a moved one keeps its history', async () => {
+  await other.stop();
+  expect((await shell.start('--webhook-url=http://127.0.0.1:1/')).code).toBeUndefined();
+  await shell.stop();
+  const copy = join(other.folder, '.ringwatch');
+  rmSync(copy, { recursive: true });
+  cpSync(data, copy, { recursive: true });
+  expect((await shell.start()).code).toBeUndefined();
+  const refused = await other.start();
+  expect(refused).toMatchObject(outcome(69, `is a copy of ${data}`));
+  expect(refused.output).toMatch(/--redis.*--webhook-url/);
+
+  await shell.stop();
+  rmSync(copy, { recursive: true });
+  renameSync(data, copy);
+  expect((await other.start()).code).toBeUndefined();
+  await expect.poll(() => other.countReports(), SOON).toMatchObject({ count: 3, isMarked: false });
+  expect(other.output).not.toContain('copy of');
 });
 
 test('a restore that has failed must be repeated, and replaces the server in Consul', FULL, async () => {

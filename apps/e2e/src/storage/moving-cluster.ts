@@ -26,11 +26,17 @@ export class MovingCluster {
     private readonly endMs: number,
   ) {}
 
-  static async start(brokers: number, redisUrl: string): Promise<MovingCluster> {
+  /** @param prepare runs before the restart with Redis, and must leave the brokers running. */
+  static async start(
+    brokers: number,
+    redisUrl: string,
+    prepare?: (aged: AgedCluster) => Promise<void>,
+  ): Promise<MovingCluster> {
     const nowMs = Date.now();
     const endMs = Math.floor(nowMs / MINUTE_MS - 5) * MINUTE_MS;
     const history = { startMs: endMs - 5 * HOUR_MS, endMs };
     const aged = await AgedCluster.start({ brokers, hosts: 6, gauges: 2, history, nowMs, flags: SHORT_LOG });
+    await prepare?.(aged);
     await aged.stop();
     aged.cluster.flags = [...aged.cluster.flags, `--redis-url=${redisUrl}`];
     await aged.resume();

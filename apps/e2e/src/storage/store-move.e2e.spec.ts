@@ -1,6 +1,9 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { BrokerQueries } from '@ringwatch/broker-client';
 import { stopAll } from '@ringwatch/testing';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { askRedis, startRedis } from '../../../../tools/services/index.mjs';
+import { askRedis, startRedis, type Server } from '../../../../tools/services/index.mjs';
 import { DELETE, MOVE, MovingCluster } from './moving-cluster.ts';
 
 const outcome = (code: number, text: string) => ({ code, output: expect.stringContaining(text) });
@@ -42,3 +45,23 @@ test(
     await expect.poll(() => system.storeFolders, { timeout: 120_000 }).toEqual([]);
   },
 );
+
+test('a range that the embedded store has lost stays a gap in Redis', { timeout: 300_000 }, async () => {
+  const redis = (await startRedis()) as Server;
+  onTestFinished(() => redis.stop());
+  const system = await MovingCluster.start(1, redis.url, async (aged) => {
+    await aged.emptyLogs();
+    await aged.stop();
+    rmSync(join(aged.cluster.folderOf(0), 'store'), { recursive: true });
+    await aged.resume();
+  });
+  const moved = await system.run(...MOVE, '--ignore-checks=persistence', '--accept-loss');
+  expect(moved).toEqual(outcome(0, 'now read from Redis'));
+  expect(await system.run(...DELETE)).toEqual(outcome(0, 'are deleting'));
+  await system.aged.stop();
+  await system.aged.resume();
+  const queries = new BrokerQueries({ brokers: [system.aged.first.grpc], deadlineMs: 30_000 });
+  onTestFinished(() => queries.close());
+  const readWarnings = async () => (await queries.query({ expression: 'served_total[1d]' })).warnings.join();
+  await expect.poll(readWarnings, { timeout: 30_000 }).toContain('lost before it reached this store');
+});

@@ -707,7 +707,7 @@ export interface BrokerResponses {
     readonly dataDir?: string;
     /** Present if --host-retention-ms is shorter than the history retention */
     readonly hostRetentionWarning?: string;
-    /** Present while another ringwatch system writes the same Redis database */
+    /** Present while a Redis database of this cluster belongs to another system */
     readonly keySpaceWarning?: string;
     /** The stores and servers that this broker uses */
     readonly backends?: ReadonlyArray<{
@@ -819,6 +819,10 @@ export interface BrokerResponses {
     readonly hasEarlierHistory?: boolean;
     readonly replicas: ReadonlyArray<{
       readonly partition: number;
+      /** History is missing up to this time, Unix seconds */
+      readonly lostUntil?: number;
+      /** Older history was evicted, Unix seconds */
+      readonly keptSince?: number;
       readonly hosts: number;
       readonly remainingHosts: number;
       /** The embedded size, by storage cluster */

@@ -128,8 +128,8 @@ export const CHECKS: readonly Check[] = [
   {
     id: 'shared-redis',
     severity: 'warning',
-    title: 'Redis shared',
-    advice: 'Another ringwatch system writes the same Redis database. Stop it, or give it another database.',
+    title: 'Redis of another system',
+    advice: `Brokers do not use a Redis database that another ringwatch system owns. ${SEE_HEALTH}`,
     find: ({ brokers }) =>
       brokers && [...new Set(brokers.flatMap(({ status }) => status?.keySpaceWarning ?? []))],
   },

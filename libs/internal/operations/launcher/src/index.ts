@@ -41,6 +41,7 @@ export { FIRST_LOG_FD } from './processes/app-process.ts';
 export { awaitLeaders } from './processes/await-leaders.ts';
 export { Supervisor } from './processes/supervisor.ts';
 export { hasReceivers, inheritedVariables, planSystem, type PlannedApp } from './processes/system-plan.ts';
+export { checkCopy } from './folder/copied-folder.ts';
 export { checkServers } from './servers/check-servers.ts';
 export { describeConversion } from './services/services-option.ts';
 export { SERVICES_MODES } from './services/services-state.ts';

@@ -28,6 +28,7 @@ export const START_OPTIONS = {
   'no-save': { type: 'boolean' },
   unset: { type: 'string', multiple: true },
   'replace-redis': { type: 'boolean' },
+  'take-over-redis': { type: 'string' },
   'hold-version': { type: 'boolean' },
   json: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },

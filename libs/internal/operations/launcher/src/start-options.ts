@@ -57,6 +57,8 @@ export interface StartOptions {
   /** The names of the settings that this start has or unsets, if there are any. */
   readonly named?: readonly string[];
   readonly replacesRedis?: boolean;
+  /** The id of the cluster whose Redis databases this system takes over. */
+  readonly takesOverRedis?: string;
   readonly holdsVersion?: boolean;
   /** True with `--save`, and false with `--no-save`. */
   readonly saves?: boolean;
@@ -118,6 +120,7 @@ interface Context {
 function toOptions(values: StartFlags, env: NodeJS.ProcessEnv, context: Context): StartOptions {
   const { cwd, data, nameSource } = context;
   const { receivers, scrape, 'prometheus-config': prometheusConfig } = values;
+  const takesOverRedis = values['take-over-redis'] || env['RINGWATCH_TAKE_OVER_REDIS'];
   const urls = {
     redis: serverUrl('Redis', nameSource('redis'), values.redis),
     configRedis: serverUrl('Redis', nameSource('config-redis-url'), values['config-redis-url']),
@@ -132,6 +135,7 @@ function toOptions(values: StartFlags, env: NodeJS.ProcessEnv, context: Context)
     ...urls,
     data,
     ...(values['replace-redis'] === true && { replacesRedis: true }),
+    ...(takesOverRedis && { takesOverRedis }),
     ...(values['hold-version'] === true && { holdsVersion: true }),
     ...(values.json === true && { json: true }),
     ...(receivers !== undefined && { receivers: resolve(cwd, receivers) }),

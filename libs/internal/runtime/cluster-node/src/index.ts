@@ -78,3 +78,4 @@ export { StoreMove } from './store-move/store-move.ts';
 export { openPartitions, type OpenedPartitions } from './storage/open-partitions.ts';
 export type { StorageOptions } from './storage/storage-options.ts';
 export { ProgressMonitor } from './membership/progress-monitor.ts';
+export { movedGapSchema, movedGapsSchema } from './store-move/moved-gaps.ts';

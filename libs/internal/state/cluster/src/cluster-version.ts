@@ -26,6 +26,10 @@ export const SINCE_VERSION = {
   deliveries: 9,
   /** A partition's log may have the retention entry `lengthen`. */
   lengthening: 12,
+  /** Every broker signs in to the ownership record of its Redis databases. */
+  ownership: 12,
+  /** The control state has the gaps of a move to Redis. */
+  movedGaps: 12,
 } as const;
 
 interface VersionState {

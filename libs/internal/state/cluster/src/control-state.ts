@@ -33,7 +33,7 @@ import {
   recoveryRefusal,
 } from './member-refusals.ts';
 import { SilenceTable, type Silence } from './silence-table.ts';
-import { advanceStorePhase, type StoreEntry, type StorePhase } from './store-phase.ts';
+import { advanceStorePhase, type MovedGap, type StoreEntry, type StorePhase } from './store-phase.ts';
 
 /** The complete state, in snapshot form. */
 export interface ControlSnapshot {
@@ -68,6 +68,7 @@ export interface ControlSnapshot {
   readonly copies?: CopiesSnapshot;
   /** Absent until the switch from the embedded store to Redis. */
   readonly storePhase?: StorePhase;
+  readonly movedGaps?: readonly MovedGap[];
 }
 
 /** An audit record: a log entry that a named client requested. */
@@ -106,6 +107,7 @@ export class ControlState {
   #backups: readonly BackupSchedule[];
   #hasRestoredBlocks: boolean;
   #storePhase: StorePhase | undefined;
+  #movedGaps: readonly MovedGap[] | undefined;
   #map: PartitionMap;
   #nextNodeId: number;
   #appliedIndex: number;
@@ -135,6 +137,7 @@ export class ControlState {
     for (const member of snapshot.members) this.#members.set(member.id, member);
     this.#trackCopies(snapshot.copies);
     this.#storePhase = snapshot.storePhase;
+    this.#movedGaps = snapshot.movedGaps;
   }
 
   /** Returns the state before the first entry, which is identical on all initial members. */
@@ -241,6 +244,10 @@ export class ControlState {
     return this.#storePhase;
   }
 
+  movedGapOf(partition: number): MovedGap | undefined {
+    return this.#movedGaps?.find((gap) => gap.partition === partition);
+  }
+
   /** The committed configuration documents. */
   get settings(): SettingsSnapshot {
     return this.#settings.current;
@@ -305,6 +312,7 @@ export class ControlState {
       ...(this.settings.revision > 0 && { settings: this.settings }),
       ...(this.#copies && this.#placements.length > 0 && { copies: this.#copies.snapshot() }),
       ...(this.#storePhase && { storePhase: this.#storePhase }),
+      ...(this.#movedGaps && { movedGaps: this.#movedGaps }),
     };
   }
 
@@ -379,6 +387,7 @@ export class ControlState {
     const phase = advanceStorePhase(this.#storePhase, entry);
     if (phase instanceof Fault) return phase;
     this.#storePhase = phase;
+    this.#movedGaps ??= entry.gaps;
     return undefined;
   }
 

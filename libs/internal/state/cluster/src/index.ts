@@ -78,6 +78,6 @@ export {
   type RecentMessage,
 } from './delivery-table.ts';
 export { BrokenLinks, type LinkView } from './broken-links.ts';
-export { STORE_PHASES, type StoreEntry, type StorePhase } from './store-phase.ts';
+export { STORE_PHASES, type MovedGap, type StoreEntry, type StorePhase } from './store-phase.ts';
 export { DelayMeter, SLOW_RESOURCES, type Delay, type SlowResource } from './delay-meter.ts';
 export { HUNG_MS, SlowBrokers, type BrokerProgress } from './slow-brokers.ts';

@@ -14,6 +14,8 @@ export type StorePhase = (typeof STORE_PHASES)[number];
 /** Enters the next phase. An entry for a phase that the cluster has reached has no effect. */
 export interface StoreEntry {
   readonly kind: 'store';
+  /** Only with the phase `moved`. */
+  readonly gaps?: readonly MovedGap[] | undefined;
   readonly phase: StorePhase;
   readonly by?: string | undefined;
 }
@@ -30,4 +32,12 @@ export function advanceStorePhase(
     return new Fault('failed_precondition', detail, { reason: 'store_phase' });
   }
   return steps === 1 ? phase : current;
+}
+
+/** History of a partition that the move to Redis could not bring along. Times are Unix seconds. */
+export interface MovedGap {
+  readonly partition: number;
+  readonly lostUntil?: number | undefined;
+  /** The embedded store had evicted everything older. */
+  readonly keptSince?: number | undefined;
 }

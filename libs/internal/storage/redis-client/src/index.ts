@@ -8,6 +8,7 @@ export {
   type RedisConnection,
 } from './open-redis.ts';
 export { readCredentials, type Credentials } from './credentials-file.ts';
+export { dropsScriptsAtRestart } from './aof-acl.ts';
 export { readCanaries } from './canaries.ts';
 export { RedisClient, scriptCommand, type KeyedCommand, type RedisReply } from './redis-client.ts';
 export { formatRedisUrl, parseRedisUrl, type RedisAddress } from './redis-url.ts';

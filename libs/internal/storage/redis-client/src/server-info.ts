@@ -26,6 +26,8 @@ export interface ServerInfo {
   readonly isClusterNode: boolean | undefined;
   /** The fraction of `maxmemory` in use, from 0 to 1. Undefined if there is no limit. */
   readonly fullness: number | undefined;
+  /** `aof_enabled`. */
+  readonly hasAof?: boolean | undefined;
   /** `used_memory`. */
   readonly usedBytes?: number | undefined;
   /** `maxmemory`. Undefined if there is no limit. */
@@ -47,6 +49,7 @@ export async function readServerInfo(redis: RedisCaller): Promise<ServerInfo> {
     version: fields.get('redis_version'),
     evictionPolicy: fields.get('maxmemory_policy'),
     fullness: limit && used ? used / limit : undefined,
+    hasAof: fields.has('aof_enabled') ? fields.get('aof_enabled') === '1' : undefined,
     usedBytes: used || undefined,
     limitBytes: limit || undefined,
     isClusterNode: fields.has('cluster_enabled') ? fields.get('cluster_enabled') === '1' : undefined,
@@ -77,7 +80,7 @@ export function isCluster(): Fault {
   return new Fault('failed_precondition', detail, { reason: 'redis_is_cluster' });
 }
 
-function isAtLeast(version: string, least: string): boolean {
+export function isAtLeast(version: string, least: string): boolean {
   const [given, needed] = [version, least].map((text) => text.split('.').map((part) => parseInt(part, 10)));
   for (const [at, part] of (needed ?? []).entries()) {
     const own = given?.[at] ?? 0;

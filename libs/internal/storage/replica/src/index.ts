@@ -7,6 +7,7 @@ export { Feed, IDLE_MS, type FeedCursor, type FeedEvent } from './read/feed.ts';
 export type { RangeAnswer } from './read/recent-query.ts';
 export { causeOfFailure, evictedGap, MissingParts, type Missing } from './read/missing.ts';
 export type { HourSpan } from './read/hour-query.ts';
+export { findKnownGapEnd } from './target.ts';
 export { recordMovedHistory } from './flush/flusher.ts';
 export type { HostStorage } from './flush/host-storage.ts';
 export { blockOf, deletedHosts, reportsOf, type RetainedEntry } from './log/retained-log.ts';

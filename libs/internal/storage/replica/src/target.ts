@@ -25,7 +25,24 @@ import type {
   WindowSummaryRequest,
 } from './ports.ts';
 
+/**
+ * History that a shared target has never received, so that no flush mark records it. The target may have a
+ * part of these ranges. Times are Unix seconds.
+ */
+export interface KnownGaps {
+  readonly lostUntil?: number | undefined;
+  /** The store that the history was moved from had evicted everything older. */
+  readonly keptSince?: number | undefined;
+}
+
+/** Returns the time up to which a target has known gaps, in Unix seconds. */
+export function findKnownGapEnd(target: Pick<TargetInfo, 'knownGaps'> | undefined): number {
+  const { lostUntil = -Infinity, keptSince = -Infinity } = target?.knownGaps?.() ?? {};
+  return Math.max(lostUntil, keptSince);
+}
+
 export interface TargetInfo {
+  readonly knownGaps?: (() => KnownGaps | undefined) | undefined;
   /** The target's name in the log. */
   readonly id: string;
   /**

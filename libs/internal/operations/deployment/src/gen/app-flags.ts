@@ -65,6 +65,7 @@ export const APP_FLAGS: Readonly<Record<App, Readonly<Record<string, string | re
     "data-dir": "text",
     "restore": "text",
     "redis-url": "text",
+    "take-over-redis": "text",
     "credentials-dir": "text",
     "s3-credential-source": ["variables","web-identity","container","instance"],
     "redis-codec": ["json","columns"],

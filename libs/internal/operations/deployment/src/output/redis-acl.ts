@@ -15,7 +15,7 @@ const RULES = {
   'ringwatch-broker': [
     '~monitor:* ~ringwatch:* resetchannels &ringwatch:*',
     CONNECT,
-    '+role +wait +multi +exec +eval +evalsha +exists +get +set +append +getrange +strlen',
+    '+acl|dryrun +role +wait +multi +exec +eval +evalsha +exists +get +set +append +getrange +strlen',
     '+hget +hgetall +hexists +hmget +hkeys +hset +hdel +pexpire +pttl +unlink',
     '+zadd +zcard +zrange +zrangebyscore +zrem +zremrangebyscore +zrevrange',
     NOTIFY,

@@ -57,9 +57,8 @@ export function folderRefusal(folder: string): string | undefined {
  * the other apps have written to `folder`. @returns the cause of a refusal, or undefined.
  */
 export async function migrationRefusal(folder: string): Promise<string | undefined> {
-  const broker = join(folder, 'broker');
-  if (!['log', 'snapshot'].some((name) => existsSync(join(broker, name)))) return undefined;
-  return inspectLegacyFolder(broker).then(
+  if (!hasLegacyLog(folder)) return undefined;
+  return inspectLegacyFolder(join(folder, 'broker')).then(
     () => undefined,
     (error: unknown) => toFault(error).detail,
   );
@@ -92,6 +91,10 @@ export function brokersIn(folder: string, max: number): number {
 /** False for a new folder, and for a legacy folder, which records no broker count. */
 export function hasCluster(folder: string): boolean {
   return existsSync(join(folder, 'broker', 'raft'));
+}
+
+export function hasLegacyLog(folder: string): boolean {
+  return ['log', 'snapshot'].some((name) => existsSync(join(folder, 'broker', name)));
 }
 
 /** Returns whether the brokers read all history from Redis. */

@@ -1,11 +1,13 @@
 /** The file with which a data folder remembers its last successful start. It has no secrets. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { toAddress } from '../servers/server-urls.ts';
 import { isSaved } from '../settings/choose-settings.ts';
 import { formatSettingName } from '../start-flags.ts';
 import type { StartOptions } from '../start-options.ts';
+import { readClusterId } from './data-folder.ts';
 
 const FILE = 'last-start.json';
 const FORMAT = 1;
@@ -17,6 +19,23 @@ export interface LastStart extends Partial<Pick<StartOptions, 'redis' | 'configR
   readonly unsaved: readonly string[];
   /** The unsaved settings of notifications that such a release had before its last start. */
   readonly forgotten?: readonly string[];
+  /** The location of the folder. A copy keeps that of its original, while the original exists. */
+  readonly origin?: Origin;
+}
+
+interface Origin {
+  readonly host: string;
+  readonly path: string;
+}
+
+/** Returns the folder that `data` was copied from. One on another machine may have been moved instead. */
+export function findOriginal(data: string): (Origin & { readonly isRemote: boolean }) | undefined {
+  const { origin } = readLastStart(data) ?? {};
+  if (origin === undefined) return undefined;
+  if (origin.host !== hostname()) return { ...origin, isRemote: true };
+  if (!existsSync(origin.path) || readClusterId(origin.path) !== readClusterId(data)) return undefined;
+  const [theirs, own] = [statSync(origin.path), statSync(data)];
+  return theirs.dev === own.dev && theirs.ino === own.ino ? undefined : { ...origin, isRemote: false };
 }
 
 /** The brokers keep their own record of the store, so an unreadable file counts as absent. */
@@ -31,11 +50,14 @@ export function readLastStart(data: string): LastStart | undefined {
 
 export function writeLastStart(options: StartOptions): Promise<void> {
   const { data, redis, configRedis, consul } = options;
+  const original = findOriginal(data);
+  const path = original?.isRemote === false ? original.path : realpathSync(data);
   const record: LastStart = {
     redis: redis && toAddress(redis),
     configRedis: configRedis && toAddress(configRedis),
     consul: consul && toAddress(consul),
     unsaved: [],
+    origin: { host: hostname(), path },
   };
   return replaceFile(join(data, FILE), `${JSON.stringify({ format: FORMAT, ...record })}\n`);
 }

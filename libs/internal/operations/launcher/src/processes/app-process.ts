@@ -32,6 +32,8 @@ export interface AppProcessOptions {
   readonly onLocked: (detail: string) => void;
   /** Called when a broker refuses to run without Redis. */
   readonly onRedisRequired: (detail: string) => void;
+  /** Called when a broker refuses the Redis database of another system. */
+  readonly onRedisOwned: (detail: string) => void;
   /** Called every two seconds while a broker opens its store and replays its log. */
   readonly onReading: () => void;
 }
@@ -83,6 +85,7 @@ export function startApp(options: AppProcessOptions): AppProcess {
         if (reason === 'forgotten_member') isRemoved = true;
         if (reason === 'store_locked') onLocked(detail);
         else if (reason === 'redis_required') onRedisRequired(detail);
+        else if (reason === 'redis_owned' && level === 'error') options.onRedisOwned(detail);
         else if (level === 'error') console.error(`${app}: ${msg}${detail === '' ? '' : `: ${detail}`}`);
         else if (level === undefined) console.error(`${app}: ${line}`);
       });

@@ -39,6 +39,7 @@ test('each progress line of a broker that replays its log is reported', async ()
     onReading,
     onLocked: () => undefined,
     onRedisRequired: () => undefined,
+    onRedisOwned: () => undefined,
   });
   expect(await listening).toBe(true);
   expect(onReading).toHaveBeenCalledTimes(2);

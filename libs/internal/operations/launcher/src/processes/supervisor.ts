@@ -52,6 +52,7 @@ export class Supervisor {
         hostedNames: app.hosted?.map(({ name }) => name),
         onLocked,
         onRedisRequired,
+        onRedisOwned: (detail) => this.#refuse(detail),
         onReading,
       }),
     );

@@ -10,6 +10,7 @@ import { listLocalFlags, type LocalAccess } from '../local-access.ts';
 import { brokerNames } from '../ports.ts';
 import { quicPortOf } from '../summary/quic-summary.ts';
 import type { StartOptions } from '../start-options.ts';
+import { readClusterId } from '../folder/data-folder.ts';
 import { receiversFileIn, targetsFileIn } from '../folder/watched-files.ts';
 
 export interface PlannedApp {
@@ -33,7 +34,7 @@ interface Guards {
 /** Set per app. An inherited value must not choose an app's store. */
 const URL_VARIABLES = ['RINGWATCH_REDIS_URL', 'RINGWATCH_CONFIG_REDIS_URL', 'RINGWATCH_CONSUL_URL'];
 
-const RECEIVER_VARIABLES = ['ALERTMANAGER_URL', 'WEBHOOK_URL', 'ALERTING_CONFIG'].map(
+export const RECEIVER_VARIABLES = ['ALERTMANAGER_URL', 'WEBHOOK_URL', 'ALERTING_CONFIG'].map(
   (name) => `RINGWATCH_${name}`,
 );
 
@@ -102,6 +103,8 @@ export function planSystem(
   const formerListen = describeFormerListen(options, env);
   const consulUrl = consul ?? endpoints.url('sync');
   const copy = chooseCopyUrl(options);
+  // The Redis of the services is inside the folder, so a copy of the folder has a Redis of its own.
+  const takesOver = options.takesOverRedis ?? (options.services && readClusterId(data));
   const backends = [
     `store=${redis === undefined ? 'embedded' : 'redis'}`,
     `config=${consul === undefined ? 'embedded' : 'consul'}`,
@@ -123,6 +126,7 @@ export function planSystem(
         RINGWATCH_CONFIG_REDIS_URL: copy,
         ...configSync,
         RINGWATCH_FORMER_LISTEN: formerListen ?? describeFormerAddress(options.data, endpoints),
+        ...(takesOver !== undefined && { RINGWATCH_TAKE_OVER_REDIS: takesOver }),
         ...(options.holdsVersion && { RINGWATCH_HOLD_VERSION: 'true' }),
         ...notifications,
         ...memory,

@@ -3,12 +3,12 @@
  *
  * 1. A server that the folder has used may be down. Any other server must respond, and every server that
  *    responds must accept the credentials.
- * 2. A new folder refuses a Redis database that a running system writes.
+ * 2. A folder refuses a Redis database that belongs to another system.
  * 3. A Redis at another address must have the folder's history.
  */
 import { readUnfinishedRestore } from '@ringwatch/operator-client';
 import { consulSecretsOf } from './consul-probe.ts';
-import { hasCluster, readClusterId, readsFromRedis } from '../folder/data-folder.ts';
+import { hasCluster, readsFromRedis } from '../folder/data-folder.ts';
 import { readLastStart, type LastStart } from '../folder/last-start.ts';
 import { releaseConsul } from './release-consul.ts';
 import { probeServer } from './server-probe.ts';
@@ -46,15 +46,18 @@ export async function checkServers(options: StartOptions, env: NodeJS.ProcessEnv
     if (outcome.status === 'rejected') throw outcome.reason;
     return outcome.value;
   });
-  if (hasCluster(data)) {
-    await checkAddress(options, last);
-    return warnings;
+  const { redis, consul } = options;
+  // The first server is the Redis of the history. Its client stays in memory, so it is loaded only if needed.
+  const [redisOutcome] = outcomes;
+  const isDown = redisOutcome?.status === 'fulfilled' && redisOutcome.value.length > 0;
+  let former: string | undefined;
+  if (redis !== undefined && !isDown) {
+    const { checkRedisOwner } = await import('./redis-owner.ts');
+    if (await checkRedisOwner(redis, options, last)) former = describeTakeover(toAddress(redis), data);
   }
-  const isRestored = readUnfinishedRestore(data) !== undefined;
-  const ownerWarnings = await checkOwner(options);
-  if (!isRestored) return [...warnings, ...ownerWarnings];
-  if (options.consul !== undefined) await releaseConsul(options.consul, consulSecretsOf(env));
-  return warnings;
+  const isRestored = !hasCluster(data) && readUnfinishedRestore(data) !== undefined;
+  if (isRestored && consul !== undefined) await releaseConsul(consul, consulSecretsOf(env));
+  return isRestored || former === undefined ? warnings : [...warnings, former];
 }
 
 function listServers({ redis, configRedis, consul }: StartOptions): Server[] {
@@ -90,37 +93,10 @@ function wasUsed(url: string, data: string, last: LastStart | undefined): boolea
   return [last.redis, last.configRedis, last.consul].includes(toAddress(url));
 }
 
-/** Invariant 2. The client of Redis is loaded only when it is needed, because it stays in memory. */
-async function checkOwner({ redis, data }: StartOptions): Promise<string[]> {
-  if (redis === undefined) return [];
-  const address = toAddress(redis);
-  const { findOwner } = await import('./key-space.ts');
-  const owner = await findOwner(redis);
-  if (owner === 'running')
-    throw new Error(
-      `cannot start a new system on ${address}: another ringwatch system is writing that database, and ` +
-        'their hosts would mix. Use another database, as in redis://HOST:PORT/1, or another server. ' +
-        'To replace that system, stop it first.',
-    );
-  if (owner === undefined) return [];
-  return [
-    `${address} has the history of another data folder, which this new system serves too. That folder had ` +
-      'the receivers, and the secrets that joined machines trust. To replace a lost server, stop this ' +
-      `system, delete ${data}, and run "ringwatch store restore BACKUP --server-files --recovery-key FILE"`,
-  ];
-}
-
-/** Invariant 3. */
-async function checkAddress(options: StartOptions, last: LastStart | undefined): Promise<void> {
-  const { redis, data, replacesRedis = false } = options;
-  if (redis === undefined) return;
-  const address = toAddress(redis);
-  if (replacesRedis || (last?.redis ?? address) === address || !readsFromRedis(data)) return;
-  const { hasWritten } = await import('./key-space.ts');
-  if (await hasWritten(redis, readClusterId(data))) return;
-  throw new Error(
-    `cannot start on ${address}: it lacks the history of ${data}, which last used ${last?.redis}. ` +
-      'Give that Redis with --redis URL. If it is lost, add --replace-redis to continue without ' +
-      'its history.',
+function describeTakeover(address: string, data: string): string {
+  return (
+    `${address} has the history of another data folder, which this new system takes over. That folder had ` +
+    'the receivers, and the secrets that joined machines trust. To replace a lost server, stop this ' +
+    `system, delete ${data}, and run "ringwatch store restore BACKUP --server-files --recovery-key FILE"`
   );
 }

@@ -26,7 +26,8 @@ export const SETTING_VARIABLES: Readonly<Partial<Record<SettingName, string>>> =
 /** The data folder follows these flags by itself, so a saved value would become outdated. */
 const LAYOUT: ReadonlySet<string> = new Set(['single', 'brokers', 'with-services']);
 /** The CLI's credentials, a file that the launcher ignores, and the settings of a single start. */
-const UNSAVED = /^(demo|RINGWATCH_(CERTIFICATES|TOKEN_FILE|CONFIG|RESTORE|HOLD_VERSION|DEMO.*))$/;
+const UNSAVED =
+  /^(demo|RINGWATCH_(CERTIFICATES|TOKEN_FILE|CONFIG|RESTORE|HOLD_VERSION|TAKE_OVER_REDIS|DEMO.*))$/;
 const PATH_VARIABLES = /^RINGWATCH_.*_(FILE|DIR)$/;
 /** These name a file too, except for the value `config` of `RINGWATCH_ACCESS`. */
 const OTHER_PATH_VARIABLES = /^RINGWATCH_(ACCESS|ALERTING_CONFIG|AUTHORITY|SESSION_KEYS)$/;

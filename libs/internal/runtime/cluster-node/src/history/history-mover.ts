@@ -99,6 +99,12 @@ export class HistoryMover implements PartitionHistory {
     return this.options.store?.bytesOf(partition) ?? 0;
   }
 
+  /** The embedded store has evicted the history before this time, in Unix seconds. */
+  get keptSince(): number | undefined {
+    const keptSince = this.options.store?.keptSince;
+    return Number.isFinite(keptSince) ? keptSince : undefined;
+  }
+
   /** The partitions whose history is not complete on this broker. */
   get progress(): readonly MoveProgress[] {
     return this.#open.flatMap(([partition, replica]): MoveProgress[] => {

@@ -3,18 +3,29 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { PartitionState } from '@ringwatch/partition';
 import { loadReport } from '@ringwatch/replica/fake';
 import { MemoryPages, type HostSamples } from '@ringwatch/samples';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { HostFinder } from './host-finder.ts';
 import { readSpan } from './stored-span.ts';
+
+const ESTABLISHED = {
+  isNewCluster: false,
+  onSearched: async () => undefined,
+  restartedAtMs: () => undefined,
+};
 
 test('the hosts of local partitions are found once, although another store is unreachable', async () => {
   const clock = new FakeClock();
   const found: number[] = [];
   const state = new PartitionState({ newHostsPerHourMax: 10, newSchemasPerHostHourMax: 10 });
   const partitions = {
-    local: new Map([[3, { replica: { isLeading: true, flush: { knowsTarget: true }, state } }]]),
+    local: new Map([
+      [3, { hasCaughtUp: true, replica: { isLeading: true, flush: { knowsTarget: true }, state } }],
+    ]),
     partitionOf: (hostId: string) => (hostId === 'web-1' ? 3 : 0),
-    replica: (partition: number) => ({ writer: { submit: async () => void found.push(partition) } }),
+  };
+  const submit = async (partition: number) => {
+    found.push(partition);
+    return { statuses: [0] };
   };
   const unreachable = { hostIds: () => Promise.reject(new Fault('unavailable', 'not now')) };
   const well = {
@@ -23,7 +34,9 @@ test('the hosts of local partitions are found once, although another store is un
   };
   const stores = () => [unreachable, well] as never;
   const finder = new HostFinder({
+    ...ESTABLISHED,
     partitions: partitions as never,
+    writes: { submit } as never,
     stores,
     clock,
     logger: silentLogger,
@@ -31,6 +44,44 @@ test('the hosts of local partitions are found once, although another store is un
   await clock.advance(60_000);
   await finder.stop();
   expect(found).toEqual([3]);
+});
+
+test.each([
+  { name: 'a new cluster', isNewCluster: true },
+  { name: 'a partition that restarts empty an hour after the start', isNewCluster: false },
+])('a follower in $name has a gap until it has restored the hosts', async ({ isNewCluster }) => {
+  const clock = new FakeClock();
+  const state = new PartitionState({ newHostsPerHourMax: 10, newSchemasPerHostHourMax: 10 });
+  const replica = { isLeading: false, flush: { knowsTarget: true }, targets: { isShared: true }, state };
+  const unreachable = () => Promise.reject(new Fault('unavailable', 'not connected'));
+  const store = {
+    hostIds: unreachable as () => Promise<string[]>,
+    host: async () => ({ latest: loadReport('web-1', 1) }),
+  };
+  const submit = vi.fn<() => Promise<object>>(async () => ({ statuses: [0] }));
+  const onSearched = vi.fn<() => Promise<void>>(async () => undefined);
+  const restarts = new Map<number, number>();
+  const finder = new HostFinder({
+    partitions: { local: new Map([[0, { hasCaughtUp: true, replica }]]), partitionOf: () => 0 } as never,
+    writes: { submit } as never,
+    stores: () => [store] as never,
+    isNewCluster,
+    onSearched,
+    restartedAtMs: (partition) => restarts.get(partition),
+    clock,
+    logger: silentLogger,
+  });
+  await clock.advance(3_600_000);
+  expect(finder.isPending).toBe(isNewCluster);
+  if (!isNewCluster) restarts.set(0, clock.nowMs());
+  await clock.advance(5_000);
+  expect(await finder.awaitSearch([0])).toMatchObject({ why: expect.stringContaining('not connected') });
+  store.hostIds = async () => ['web-1'];
+  await clock.advance(5_000);
+  expect(await finder.awaitSearch([0])).toBeUndefined();
+  expect(submit).toHaveBeenCalledTimes(1);
+  expect(onSearched).toHaveBeenCalledTimes(Number(isNewCluster));
+  await finder.stop();
 });
 
 test('the span of stored samples is restored, unless the log knows it or deleted the host', async () => {
@@ -49,13 +100,13 @@ test('the span of stored samples is restored, unless the log knows it or deleted
   ] as const)
     state.hosts.add({ hostId, firstSeenMs: nowMs, samples: { firstMs } } as never);
   const found: Record<string, number[]> = {};
-  const submitSamples = async ({ hosts }: { hosts: readonly HostSamples[] }) => {
+  const submitSamples = async (_: number, { hosts }: { hosts: readonly HostSamples[] }) => {
     for (const { hostId, values } of hosts) found[hostId] = [Math.min(...values), Math.max(...values)];
     return { accepted: 1 };
   };
   const partitions = {
     local: new Map([
-      [0, { replica: { isLeading: true, flush: { knowsTarget: true }, state, writer: { submitSamples } } }],
+      [0, { hasCaughtUp: true, replica: { isLeading: true, flush: { knowsTarget: true }, state } }],
     ]),
     partitionOf: () => 0,
   };
@@ -66,7 +117,9 @@ test('the span of stored samples is restored, unless the log knows it or deleted
   };
   const stores = () => [store] as never;
   const finder = new HostFinder({
+    ...ESTABLISHED,
     partitions: partitions as never,
+    writes: { submitSamples } as never,
     stores,
     clock,
     logger: silentLogger,

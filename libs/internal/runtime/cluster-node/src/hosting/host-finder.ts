@@ -1,19 +1,29 @@
 /**
  * Rebuilds the host table after the log was lost. Each host that a store knows and the new log does not is
  * restored by submitting its newest report again, and its oldest and newest samples.
+ *
+ * In a new cluster, and in a partition that has restarted empty, each broker searches by itself, and its
+ * queries have a gap until it has finished. The submissions are idempotent.
  */
 import type { BlockOrigin } from '@ringwatch/history-blocks';
-import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { Block, encodeBlock, type Report } from '@ringwatch/metrics';
 import { rollupStoreOf, type MetricsStore } from '@ringwatch/metrics-store';
-import type { PartitionState } from '@ringwatch/partition';
-import type { PartitionReplica } from '@ringwatch/replica';
+import { ReportStatus, type PartitionState } from '@ringwatch/partition';
+import type { Missing, PartitionReplica } from '@ringwatch/replica';
 import type { SealedStore } from '@ringwatch/sealing';
+import type { WriteRouter } from '../routing/write-router.ts';
 import type { ReplicaSet } from './replica-set.ts';
 import { readSpan, type PagedStore } from './stored-span.ts';
 
 export interface HostFinderOptions {
-  readonly partitions: Pick<ReplicaSet, 'local' | 'partitionOf' | 'replica'>;
+  readonly partitions: Pick<ReplicaSet, 'local' | 'partitionOf'>;
+  readonly writes: Pick<WriteRouter, 'submit' | 'submitSamples'>;
+  /** True until `onSearched` has been called in any run since the bootstrap. */
+  readonly isNewCluster: boolean;
+  readonly onSearched: () => Promise<void>;
+  /** Returns the time at which a recovery last restarted the partition empty. */
+  readonly restartedAtMs: (partition: number) => number | undefined;
   /** Returns the stores to search. */
   readonly stores: () => readonly MetricsStore[];
   /** The history blocks of the embedded store. */
@@ -23,7 +33,10 @@ export interface HostFinderOptions {
 }
 
 const SEARCH_EVERY_MS = 2_000;
-/** How long after startup the search is retried, for stores that are unreachable or configured later. */
+/** The interval while queries wait for the search. */
+const URGENT_EVERY_MS = 50;
+const QUERY_WAIT_MS_MAX = 2_000;
+/** How long after startup a store that is configured later is still searched. */
 const SEARCH_MS_MAX = 600_000;
 const PAGE = 100;
 
@@ -34,6 +47,11 @@ export class HostFinder {
   readonly #searched = new Map<number, Set<MetricsStore>>();
   /** The timestamp of each restored report, by host id. */
   readonly #restored = new Map<string, number>();
+  /** The partitions whose hosts have all been restored. */
+  readonly #complete = new Set<number>();
+  #isNewCluster: boolean;
+  /** Why the last search has failed. */
+  #failure: string | undefined;
   #cancel = (): void => undefined;
   #searching: Promise<void> | undefined;
   #isOver = false;
@@ -41,7 +59,34 @@ export class HostFinder {
   constructor(options: HostFinderOptions) {
     this.#options = options;
     this.#startedMs = options.clock.nowMs();
+    this.#isNewCluster = options.isNewCluster;
     this.#schedule();
+  }
+
+  /** True while the stores may have hosts that a local replica does not know. */
+  get isPending(): boolean {
+    return this.#options.partitions.local.keys().some((partition) => this.#isPending(partition));
+  }
+
+  /** Waits briefly for a pending search of the partitions. @returns the gap if it has not finished. */
+  async awaitSearch(partitions: readonly number[]): Promise<Missing | undefined> {
+    const { clock } = this.#options;
+    const untilMs = clock.monotonicMs() + QUERY_WAIT_MS_MAX;
+    while (partitions.some((partition) => this.#isPending(partition))) {
+      if (this.#failure !== undefined || clock.monotonicMs() >= untilMs) {
+        const why = `the hosts of earlier history are not known yet: ${this.#failure ?? 'retry shortly'}`;
+        return { what: 'history', why, cause: this.#failure === undefined ? 'behind' : 'unavailable' };
+      }
+      await sleep(clock, URGENT_EVERY_MS);
+    }
+    return undefined;
+  }
+
+  #isPending(partition: number): boolean {
+    if (this.#complete.has(partition)) return false;
+    if (this.#isNewCluster) return true;
+    const hasRestarted = (this.#options.restartedAtMs(partition) ?? 0) > this.#startedMs;
+    return hasRestarted && this.#options.partitions.local.get(partition)?.replica.targets.isShared === true;
   }
 
   /** Returns the restored hosts that have neither reported since, nor been retired or deleted. */
@@ -63,32 +108,49 @@ export class HostFinder {
   }
 
   #schedule(): void {
-    const { clock } = this.#options;
-    if (this.#isOver || clock.nowMs() - this.#startedMs > SEARCH_MS_MAX) return;
-    this.#cancel = clock.after(SEARCH_EVERY_MS, () => {
+    if (this.#isOver) return;
+    const isUrgent = this.isPending && this.#failure === undefined;
+    this.#cancel = this.#options.clock.after(isUrgent ? URGENT_EVERY_MS : SEARCH_EVERY_MS, () => {
       this.#searching = this.#searchStores().then(() => this.#schedule());
     });
   }
 
   async #searchStores(): Promise<void> {
-    const { partitions, stores, logger } = this.#options;
-    for (const partition of this.#searched.keys())
-      if (!partitions.local.has(partition)) this.#searched.delete(partition);
-    // An embedded store knows its progress only after an interrupted drop of the partition has finished.
-    for (const [partition, { replica }] of partitions.local)
-      if (replica.isLeading && replica.flush.knowsTarget && !this.#searched.has(partition))
-        if (this.#isNewLog(replica.state)) this.#searched.set(partition, new Set());
-    for (const store of stores()) {
-      const lost = [...this.#searched].flatMap(([partition, known]) => (known.has(store) ? [] : [partition]));
-      if (lost.length === 0) continue;
-      try {
-        const found = await this.#search(store, new Set(lost));
-        for (const partition of lost) this.#searched.get(partition)?.add(store);
-        if (found > 0) logger.warn({ found }, 'the log is new; restored hosts from the store');
-      } catch (error) {
-        logger.debug({ error: toFault(error).message }, 'host search failed; will retry');
-      }
+    const { partitions, stores, clock } = this.#options;
+    for (const partition of this.#searched.keys()) {
+      if (partitions.local.has(partition)) continue;
+      this.#searched.delete(partition);
+      this.#complete.delete(partition);
     }
+    if (!this.isPending && clock.nowMs() - this.#startedMs > SEARCH_MS_MAX) return;
+    // An embedded store knows its progress only after an interrupted drop of the partition has finished.
+    for (const [partition, { replica, hasCaughtUp }] of partitions.local) {
+      if (!hasCaughtUp || !replica.flush.knowsTarget || this.#searched.has(partition)) continue;
+      if (this.#isPending(partition) || (replica.isLeading && this.#isNewLog(replica.state)))
+        this.#searched.set(partition, new Set());
+    }
+    if (this.#searched.size === 0) return;
+    const current = stores();
+    let failure: string | undefined;
+    for (const store of current)
+      await this.#searchOnce(store).catch((error: unknown) => (failure = toFault(error).detail));
+    this.#failure = failure;
+    if (this.#isOver) return;
+    for (const [partition, searched] of this.#searched)
+      if (current.every((store) => searched.has(store))) this.#complete.add(partition);
+    if (!this.#isNewCluster || this.isPending) return;
+    this.#isNewCluster = false;
+    // After a failure, the next start searches again.
+    await this.#options.onSearched().catch(() => undefined);
+  }
+
+  /** Searches a store for the partitions that it has not been searched for. */
+  async #searchOnce(store: MetricsStore): Promise<void> {
+    const lost = [...this.#searched].flatMap(([partition, known]) => (known.has(store) ? [] : [partition]));
+    if (lost.length === 0) return;
+    const found = await this.#search(store, new Set(lost));
+    for (const partition of lost) this.#searched.get(partition)?.add(store);
+    if (found > 0) this.#options.logger.warn({ found }, 'the log is new; restored hosts from the store');
   }
 
   /** @returns how many hosts were found. */
@@ -156,9 +218,12 @@ export class HostFinder {
     const latest = await readLatest(replica);
     if (latest === undefined || !isMissing()) return false;
     const block = new Block(encodeBlock([latest]));
-    await partitions
-      .replica(partition)
-      .writer.submit({ block, schemas: [latest.schema], records: [block.start] });
+    const selection = { block, schemas: [latest.schema], records: [block.start] };
+    const { statuses } = await this.#options.writes.submit(partition, selection);
+    if (statuses[0] === ReportStatus.hostQuota)
+      throw new Fault('resource_exhausted', 'the stored hosts exceed limits.newHostsPerHourMax; raise it');
+    // Another broker has restored the host.
+    if (statuses[0] === ReportStatus.duplicate) return false;
     // Imported reports state no interval, and their hosts are not expected to return.
     if (latest.intervalMs) this.#restored.set(hostId, latest.timestamp);
     return true;
@@ -176,7 +241,9 @@ export class HostFinder {
     const rollups = target?.sampleRollups ?? rollupStoreOf(store);
     const span = await readSpan(target?.samples ?? store, rollups, hostId, knownSinceMs, clock.nowMs());
     if (span === undefined || replica.state.forgotten.has(hostId)) return false;
-    return (await replica.writer.submitSamples({ hosts: [span], metadata: [] })).accepted > 0;
+    return (
+      (await this.#options.writes.submitSamples(partition, { hosts: [span], metadata: [] })).accepted > 0
+    );
   }
 }
 

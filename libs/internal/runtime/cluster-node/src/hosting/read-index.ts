@@ -1,5 +1,6 @@
 /** Makes reads linearizable: the local replicas first apply their logs up to Raft's read index. */
 import type { Missing } from '@ringwatch/replica';
+import type { HostFinder } from './host-finder.ts';
 import type { ReplicaSet } from './replica-set.ts';
 
 export class ReadIndex {
@@ -7,6 +8,7 @@ export class ReadIndex {
   constructor(
     private readonly partitions: Pick<ReplicaSet, 'local' | 'serves'>,
     private readonly clusterGap: () => Missing | undefined,
+    private readonly finder: Pick<HostFinder, 'isPending' | 'awaitSearch'>,
   ) {}
 
   /**
@@ -19,19 +21,21 @@ export class ReadIndex {
       return [
         { what: 'recent', why: `this broker has no replica of partition ${partition}`, cause: 'unavailable' },
       ];
-    const asked = [...this.partitions.local].flatMap(([open, hosted]) =>
-      (partition === undefined ? this.partitions.serves(open) : open === partition) ? [hosted] : [],
+    const wanted = [...this.partitions.local].filter(([open]) =>
+      partition === undefined ? this.partitions.serves(open) : open === partition,
     );
-    // Checked first: once the gap is closed, the wait below covers the reports that closed it.
+    const asked = wanted.map(([, hosted]) => hosted);
+    // Checked first: once a gap is closed, the wait below covers the reports that closed it.
     const gap = this.clusterGap();
+    const searchGap = await this.finder.awaitSearch(wanted.map(([open]) => open));
     const behind = await Promise.all(asked.map((hosted) => hosted.catchUp()));
     await Promise.all(asked.map(({ replica }) => replica.reader.awaitStores()));
-    return [...behind, gap].filter((missing) => missing !== undefined);
+    return [...behind, gap, searchGap].filter((missing) => missing !== undefined);
   }
 
   /** True if this broker has applied every acknowledged entry of its replicas, without any wait. */
   areCurrent(): boolean {
     for (const { isCurrent } of this.partitions.local.values()) if (!isCurrent) return false;
-    return this.clusterGap() === undefined;
+    return this.clusterGap() === undefined && !this.finder.isPending;
   }
 }

@@ -1,5 +1,5 @@
 /** Finds the gaps that the flush marks of a replica record. */
-import { clusterOf } from '@ringwatch/partition';
+import { clusterOf, MAIN_CLUSTER } from '@ringwatch/partition';
 import type { PartitionReplica } from '@ringwatch/replica';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import type { FoundLoss } from './found-loss.ts';
@@ -25,5 +25,6 @@ export function findLostHistory(
   if (targets.isShared)
     for (const tier of state.routes.tiers) add(clusterOf(tier), targets.markOf(tier)?.lostUntil);
   else if (isFinal) add(EMBEDDED_STORAGE, lostUntil);
+  if (targets.isShared) add(MAIN_CLUSTER, targets.targetOf(MAIN_CLUSTER).knownGaps?.()?.lostUntil);
   return losses;
 }

@@ -13,6 +13,7 @@ import {
 import { Fault, parseHostPort } from '@ringwatch/kernel';
 import { REPORTED_SENDERS_MAX } from '@ringwatch/replica';
 import { z } from 'zod';
+import { movedGapsSchema } from '../store-move/moved-gaps.ts';
 import type { GreetingRequest, Proposal } from './greeting-protocol.ts';
 
 const id = z.string().min(1).max(255);
@@ -144,7 +145,7 @@ const entry = z.discriminatedUnion('kind', [
     atMs: z.number(),
   }),
   z.looseObject({ kind: z.literal('restore') }),
-  z.looseObject({ kind: z.literal('store'), phase: z.enum(STORE_PHASES) }),
+  z.looseObject({ kind: z.literal('store'), phase: z.enum(STORE_PHASES), gaps: movedGapsSchema.optional() }),
   z.looseObject({ kind: z.literal('version'), version: count }),
 ]) satisfies z.ZodType<AnyControlEntry>;
 

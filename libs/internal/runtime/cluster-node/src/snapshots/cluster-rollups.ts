@@ -8,13 +8,15 @@ import type { GetRollupsReply } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { RollupRecord } from '@ringwatch/metrics';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
+import type { ControlGroup } from '../membership/control-group.ts';
 import { callPeer } from '../routing/call-peer.ts';
 import type { Routing } from '../routing/routing.ts';
 
 export interface ClusterRollupsOptions {
   /** This broker's member id. */
   readonly self: string;
-  readonly state: () => Pick<ControlState, 'members' | 'copiesOf'>;
+  readonly state: () => Pick<ControlState, 'members' | 'copiesOf' | 'hasRestoredBlocks'>;
+  readonly control: Pick<ControlGroup, 'propose'>;
   readonly partitions: Pick<ReplicaSet, 'partitionOf' | 'serves' | 'replica'>;
   readonly routing: Pick<Routing, 'directory' | 'channels'>;
   /** True with Redis. */
@@ -70,6 +72,8 @@ export class ClusterRollups {
       await this.#onAnyReplica(partition, send);
       return;
     }
+    // From this entry on, a new broker copies the store, even while the log seems to have all history.
+    if (!state().hasRestoredBlocks) await this.options.control.propose({ kind: 'restore' });
     const { members } = state();
     const holders = [...state().copiesOf(partition).keys()].flatMap((id) => members.get(id) ?? []);
     const up = holders.filter((member) => member.id === self || member.state !== 'down');

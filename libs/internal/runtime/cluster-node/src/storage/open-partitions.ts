@@ -15,7 +15,7 @@ import type { SealedHistory, SealedStore, SharedHistory } from '@ringwatch/seali
 import { HistoryMover } from '../history/history-mover.ts';
 import { historyCallOver } from '../history/history-rpc.ts';
 import { findCopyGapEnd } from '../hosting/copy-gaps.ts';
-import { HostFinder } from '../hosting/host-finder.ts';
+import type { HostFinder } from '../hosting/host-finder.ts';
 import type { LogSpace } from '../hosting/log-space.ts';
 import type { MemoryPlan } from '../hosting/memory-plan.ts';
 import { PartitionHost } from '../hosting/partition-host.ts';
@@ -35,10 +35,10 @@ import { createRouting, type Routing } from '../routing/routing.ts';
 import { listFullStores } from '../routing/write-availability.ts';
 import type { StoreSwitch } from '../store-switch/store-switch.ts';
 import { withPeerNames } from '../membership/peer-logger.ts';
-import type { KeySpaceWatch } from './key-space-watch.ts';
 import { startMigration } from './start-migration.ts';
 import { LogGuards } from './log-guards.ts';
 import { openControlLog } from './open-control-log.ts';
+import { openFinder, recordNewLog } from './open-finder.ts';
 import { startRetentionApplier } from './open-retention.ts';
 import { openStores } from './open-stores.ts';
 import { openSwitch } from './open-switch.ts';
@@ -66,7 +66,6 @@ export interface OpenedPartitions {
   readonly retentionAdmin: RetentionAdmin;
   /** Undefined without Redis. */
   readonly clusters: StorageClusters | undefined;
-  readonly keySpace: KeySpaceWatch | undefined;
   readonly finder: Pick<HostFinder, 'listSilent'>;
   readonly corruption: CorruptionLog;
   readonly losses: ClusterLosses;
@@ -90,6 +89,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
   const { logBytesMax, retainedMs, hostRetentionMs } = config;
   const { founding, nodeId, recordLogExists, others } = membership;
   const guards = new LogGuards(settings);
+  await recordNewLog(options);
   const stores = await openStores(options, guards);
   const { current, blocks, shared, clusters, corruption, targetAt, lifetimesOf, closeStores } = stores;
   const { store, sealed } = current();
@@ -185,18 +185,16 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
     sealed?.start();
     shared.start(hasCaughtUp);
     storeSwitch.start(() => [...partitions.local.keys()].every(hasCaughtUp));
-    const openTiers = () =>
-      clusters && settings.isShared ? [...clusters.stores, ...clusters.packedStores] : [store];
-    const finder = new HostFinder({
-      partitions,
-      // A migration adds the hosts itself, with their reports in order.
-      stores: () => (clusterGap() ? [] : openTiers()),
-      get sealed() {
-        return current().sealed;
+    const finder = openFinder(
+      {
+        partitions,
+        writes,
+        stores,
+        restartedAtMs: (partition) => guards.restartedAtMs(partition),
+        isMigrating: () => clusterGap() !== undefined,
       },
-      clock,
-      logger,
-    });
+      options,
+    );
     poller.start();
     const close = async (): Promise<void> => {
       links.stop();
@@ -215,7 +213,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
     return {
       host,
       partitions,
-      readIndex: new ReadIndex(partitions, clusterGap),
+      readIndex: new ReadIndex(partitions, clusterGap, finder),
       logSpace,
       routing,
       control,
@@ -242,7 +240,6 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
         nodeId,
       }),
       clusters,
-      keySpace: stores.keySpace,
       corruption,
       losses,
       memory,

@@ -16,9 +16,9 @@ import { CorruptionLog } from '../losses/corruption-log.ts';
 import { resolveBucket } from '../settings/resolve-bucket.ts';
 import { deleteStoreFolder, storeFolderIn, StoreRecord } from '../store-switch/store-record.ts';
 import type { SwitchedStores } from '../store-switch/store-switch.ts';
-import { KeySpaceWatch } from './key-space-watch.ts';
 import type { LogGuards } from './log-guards.ts';
 import { openBackends } from './open-backends.ts';
+import { describeClaimant } from './redis-claimant.ts';
 import type { StorageOptions } from './storage-options.ts';
 import type { StoreBackend, StoreContext } from './store-driver.ts';
 
@@ -30,8 +30,6 @@ export interface OpenedStores extends Pick<StoreBackend, 'clusters' | 'lifetimes
   readonly shared: SharedHistory;
   readonly corruption: CorruptionLog;
   readonly switched: SwitchedStores;
-  /** Undefined without Redis. */
-  readonly keySpace: KeySpaceWatch | undefined;
   /** Call it with each new replica, before that replica reads or writes its targets. */
   readonly attach: (partition: number, replica: PartitionReplica) => void;
   /** Returns a partition's target in a storage tier, by default the main tier. */
@@ -57,7 +55,8 @@ export async function openStores(options: StorageOptions, guards: LogGuards): Pr
   });
   const onCorrupt = (detail: string): void => corruption.record(detail);
   const countBrokersOnDisk = (): number => 1 + others.neighbours;
-  const context = { ...options, ...scope, clock, guards, onCorrupt, countBrokersOnDisk };
+  const claimant = describeClaimant(options, guards);
+  const context = { ...options, ...scope, clock, guards, claimant, onCorrupt, countBrokersOnDisk };
   const { first, next, embeddedFault } = await openBackends(context, record, {
     isNewLog: membership.hasBootstrapped || options.legacyFolder !== undefined,
     hasEmbeddedPeer: others.hasEmbeddedPeer,
@@ -76,7 +75,9 @@ export async function openStores(options: StorageOptions, guards: LogGuards): Pr
   const { history: blocks, buckets, shared } = openBuckets(first.sealed ?? clusters, next?.clusters, context);
   const readFailures = new ReadFailureLog(logger, systemClock, onCorrupt);
   const build = (partition: number, parts: TargetParts): Target => {
-    const windows = { ...parts.windows, trailMs: config.trimDelayMs };
+    const knownGaps = () => guards.control?.state.movedGapOf(partition);
+    const isShared = parts.windows.scope === 'shared';
+    const windows = { ...parts.windows, trailMs: config.trimDelayMs, ...(isShared && { knownGaps }) };
     const restartedAtMs = (): number | undefined => guards.restartedAtMs(partition);
     return buildTarget({ ...parts, windows }, { readFailures, metrics: storageMetrics, restartedAtMs });
   };
@@ -106,11 +107,8 @@ export async function openStores(options: StorageOptions, guards: LogGuards): Pr
       await deleteStoreFolder(storeFolderIn(config.dataDir));
     },
   };
-  const readWriters = clusters && (() => clusters.get(MAIN_STORAGE_KEY).store.readWriters());
-  const keySpace = readWriters && new KeySpaceWatch({ clusterId, readWriters, clock: systemClock, logger });
   return {
     current,
-    keySpace,
     blocks,
     shared,
     clusters,
@@ -127,7 +125,6 @@ export async function openStores(options: StorageOptions, guards: LogGuards): Pr
         build(partition, redisTargetParts(undefined, clusters, tier, { ...scope, partition }))),
     lifetimesOf: (tier) => current().lifetimesOf(tier),
     closeStores: async () => {
-      keySpace?.stop();
       await closeFirst();
       await next?.close();
       await buckets.close();

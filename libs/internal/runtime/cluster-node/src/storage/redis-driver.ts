@@ -1,4 +1,5 @@
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
+import { Fault } from '@ringwatch/kernel';
 import { StorageClusters } from '@ringwatch/metrics-store';
 import { redisTargetParts } from '@ringwatch/sealing';
 import type { StoreDriver } from './store-driver.ts';
@@ -7,7 +8,7 @@ import type { StoreDriver } from './store-driver.ts';
 export function redisDriver(url: string): StoreDriver {
   return {
     kind: 'redis',
-    async open({ config, settings, clock, logger }) {
+    async open({ config, settings, claimant, clock, logger }) {
       const { credentialsDir, redisCodec: codec, historyWindowSeconds: windowSeconds } = config;
       const clusters = new StorageClusters({
         url,
@@ -15,9 +16,12 @@ export function redisDriver(url: string): StoreDriver {
         codec,
         windowSeconds,
         settings,
+        claimant,
         clock,
         logger,
       });
+      // A document may change the address at any time, so it must not be able to prevent the start.
+      if (settings.storageCluster(MAIN_STORAGE_KEY) === undefined) await requireOwnership(clusters);
       return {
         store: clusters.get(MAIN_STORAGE_KEY).store,
         clusters,
@@ -27,4 +31,15 @@ export function redisDriver(url: string): StoreDriver {
       };
     },
   };
+}
+
+/** An unreachable Redis does not delay the start, because no command precedes a successful claim. */
+async function requireOwnership(clusters: StorageClusters): Promise<void> {
+  try {
+    await clusters.get(MAIN_STORAGE_KEY).store.identity();
+  } catch (error) {
+    if (!(error instanceof Fault) || error.reason !== 'redis_owned') return;
+    await clusters.close();
+    throw error;
+  }
 }

@@ -19,6 +19,7 @@ export interface StorageConfig extends Pick<
   'redisUrl' | 'credentialsDir' | 's3CredentialSource'
 > {
   readonly dataDir: string;
+  readonly takeOverRedis?: string | undefined;
   readonly redisCodec: CodecName;
   readonly historyWindowSeconds: number;
   readonly storeBytesMax?: number | undefined;

@@ -1,6 +1,7 @@
 /** The interface between the broker and one kind of store (docs/internals/write-path.md). */
 import type { Clock } from '@ringwatch/kernel';
 import type { MetricsStore, StorageClusters, StoredLifetimes, TargetScope } from '@ringwatch/metrics-store';
+import type { Claimant } from '@ringwatch/metrics-store/ownership';
 import type { SealedHistory, SealedStore, SealingGuards, TargetParts } from '@ringwatch/sealing';
 import type { StorageOptions } from './storage-options.ts';
 
@@ -14,6 +15,7 @@ export interface StoreContext
   /** The clock by which data expires. */
   readonly clock: Clock;
   readonly guards: SealingGuards;
+  readonly claimant: Claimant;
   /** Includes this broker. */
   readonly countBrokersOnDisk: () => number;
   readonly onCorrupt: (detail: string) => void;

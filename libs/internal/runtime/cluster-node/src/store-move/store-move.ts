@@ -9,6 +9,7 @@
  * Tested by apps/e2e/src/storage/store-move.e2e.spec.ts.
  */
 import { createHash } from 'node:crypto';
+import { SINCE_VERSION, type MovedGap } from '@ringwatch/cluster';
 import { Fault, Semaphore, toFault, type Logger } from '@ringwatch/kernel';
 import type { PrimaryFacts, StorageClusters } from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER } from '@ringwatch/partition';
@@ -37,12 +38,11 @@ export interface StoreMoveOptions {
   readonly clusters: StorageClusters | undefined;
   readonly sealed: Pick<SealedStore, 'maintain'> | undefined;
   readonly blocks: SealedHistory;
-  readonly history: Pick<HistoryMover, 'historyBytes'>;
+  readonly history: Pick<HistoryMover, 'historyBytes' | 'keptSince'>;
   readonly logger: Logger;
 }
 
-export interface ReplicaProgress {
-  readonly partition: number;
+export interface ReplicaProgress extends MovedGap {
   readonly hosts: number;
   readonly remainingHosts: number;
   /** The size in the embedded store, by the storage cluster that receives it. */
@@ -105,8 +105,13 @@ export class StoreMove {
       const hostBytes = history.historyBytes(partition) / hostClusters.length;
       const bytes = new Map<string, number>();
       for (const cluster of hostClusters) bytes.set(cluster, (bytes.get(cluster) ?? 0) + hostBytes);
+      // The range of a problem is unknown, but later data reaches Redis through the log.
+      const problemUntil = pass?.problem === undefined ? 0 : pass.begunMs / 1_000;
+      const { lostUntil = 0 } = hasEarlierHistory ? {} : partitions.replica(partition).flush;
       return {
         partition,
+        lostUntil: Math.max(problemUntil, lostUntil) || undefined,
+        keptSince: history.keptSince,
         hosts: hostClusters.length,
         remainingHosts: replica.move.listRemaining(pass).length,
         bytes: Object.fromEntries(bytes),
@@ -155,13 +160,17 @@ export class StoreMove {
     await Promise.all(replicas.map(({ move }) => move.clearLosses()));
   }
 
-  /** Call it on one member, after all of them have confirmed `basis`. */
-  async cutOver(basis: string, by?: string): Promise<void> {
-    const { partitions, storeSwitch } = this.options;
+  /** Call it on one member, after all of them have confirmed `basis`. Queries keep reporting `gaps`. */
+  async cutOver(basis: string, gaps: readonly MovedGap[], by?: string): Promise<void> {
+    const { partitions, control, storeSwitch } = this.options;
+    if (gaps.length > 0 && control.state.clusterVersion < SINCE_VERSION.movedGaps) {
+      const detail = 'cannot move a history with gaps while the version is held; run ringwatch finalise';
+      throw new Fault('failed_precondition', detail, { reason: 'store_phase' });
+    }
     const { clusters, destinations } = await this.#surveyVerified(basis);
     await writeReceipts(clusters, partitions, destinations);
     await this.#surveyVerified(basis);
-    await storeSwitch.advance('moved', by).catch((error: unknown) => {
+    await storeSwitch.advance('moved', by, gaps).catch((error: unknown) => {
       // The heartbeats report a new identity of Redis with a delay.
       throw new Fault('unavailable', toFault(error).detail, { cause: error });
     });

@@ -8,7 +8,7 @@
  *
  * Tested by store-switch.spec.ts.
  */
-import type { ControlState, StoreEntry, StorePhase } from '@ringwatch/cluster';
+import type { ControlState, MovedGap, StoreEntry, StorePhase } from '@ringwatch/cluster';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { PartitionState, StoreIdentity } from '@ringwatch/partition';
 import { redisRequired, type StoreRecord } from './store-record.ts';
@@ -100,14 +100,14 @@ export class StoreSwitch {
    * Commits the next phase. The caller must have verified that Redis has all history.
    * @throws {Fault} `failed_precondition` if it skips a phase, or a running broker does not reach that Redis.
    */
-  async advance(phase: 'moved' | 'redis', by?: string): Promise<void> {
+  async advance(phase: 'moved' | 'redis', by?: string, gaps: readonly MovedGap[] = []): Promise<void> {
     const { control } = this.options;
     const obstacle = this.phase === 'both' ? findRedisObstacle(control.state, this.#reports) : undefined;
     if (obstacle !== undefined)
       throw new Fault('failed_precondition', `cannot read from Redis yet: ${obstacle}`, {
         reason: 'store_phase',
       });
-    await control.propose({ kind: 'store', phase, by });
+    await control.propose({ kind: 'store', phase, by, ...(gaps.length > 0 && { gaps }) });
   }
 
   /**

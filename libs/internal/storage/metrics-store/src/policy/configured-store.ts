@@ -21,7 +21,7 @@ import type {
   WriteOutcome,
 } from '../metrics-store.ts';
 import type { Summaries } from '../summaries/summaries.ts';
-import type { KeySpaceWriters } from '../redis/key-space-writers.ts';
+import type { Claimant } from '../ownership/owner-record.ts';
 import type { MoveDestination } from '../redis/move-destination.ts';
 import type { SettledWindows } from '../redis/settled-windows.ts';
 import type { ClusterSettings, StorageCluster } from './ports.ts';
@@ -41,6 +41,8 @@ export interface ConfiguredStoreOptions {
   /** Codec of raw reports for hosts whose route sets none. */
   readonly codec: CodecName;
   readonly settings: ClusterSettings;
+  /** The broker that claims each database. Without it, the store uses any database. */
+  readonly claimant?: Claimant;
   /** The time by which data expires. */
   readonly clock?: Clock;
   readonly logger: Logger;
@@ -126,11 +128,9 @@ export class ConfiguredStore implements MetricsStore {
     return store.destination;
   }
 
-  /** Only the raw tier has it. */
-  readWriters(): Promise<KeySpaceWriters> {
-    const store = this.#open;
-    assert(store instanceof RedisStore, 'the raw tier of a Redis reads its watermarks');
-    return store.readWriters();
+  /** Why the database may not be used. The raw tier reports it for both tiers. */
+  get refusal(): string | undefined {
+    return this.#store instanceof RedisStore ? this.#store.refusal : undefined;
   }
 
   get lifetimes(): StoredLifetimes {
@@ -233,7 +233,7 @@ export class ConfiguredStore implements MetricsStore {
    * @returns a fault instead of throwing it.
    */
   #openAt(configured: StorageCluster | undefined): RedisStore | RedisHistory | Fault {
-    const { cluster, isPacked, windowSeconds, codec, settings, clock, logger } = this.#options;
+    const { cluster, isPacked, windowSeconds, codec, settings, claimant, clock, logger } = this.#options;
     if (configured === undefined && cluster !== MAIN_CLUSTER) {
       const detail = `storage cluster "${cluster}" is not configured: add its storage-clusters document`;
       return new Fault('unavailable', detail, { reason: 'storage_cluster_unknown' });
@@ -242,7 +242,8 @@ export class ConfiguredStore implements MetricsStore {
     const codecOf = (hostId: string): CodecName => settings.codecOf(hostId) ?? codec;
     try {
       const url = storageClusterUrl(cluster, configured, this.#options);
-      const options = { url, prefix, reads, logger, ...(clock && { clock }) };
+      const claim = claimant && { claimant, name: `the Redis of storage cluster "${cluster}"` };
+      const options = { url, prefix, reads, claim, logger, ...(clock && { clock }) };
       return isPacked
         ? RedisHistory.open({ ...options, windowSeconds })
         : new RedisStore({ ...options, codec: codecOf });

@@ -36,14 +36,9 @@ export class StorageClusters {
     return open;
   }
 
-  /** The raw tiers that are open. A cluster's raw tier lists all of its hosts that have reports. */
-  get stores(): readonly MetricsStore[] {
-    return [...this.#open].flatMap(([tier, { store }]) => (tier === clusterOf(tier) ? [store] : []));
-  }
-
-  /** The packed tiers that are open. Only they list the hosts that have samples. */
-  get packedStores(): readonly MetricsStore[] {
-    return [...this.#open.values()].flatMap(({ store }) => (store.isPacked ? [store] : []));
+  /** Why one of the databases may not be used, with the remedy. */
+  get refusal(): string | undefined {
+    return this.#open.values().find(({ store }) => store.refusal !== undefined)?.store.refusal;
   }
 
   /** Reads INFO from the primaries of each open cluster. A cluster that was deconfigured is skipped. */

@@ -120,14 +120,11 @@ describe('Redis', () => {
     expect([raw.summaries, packed.summaries?.windowSeconds]).toEqual([undefined, 600]);
   });
 
-  test('each tier is opened once with its own write slots, and only raw tiers list hosts', () => {
+  test('each tier is opened once with its own write slots', () => {
     const clusters = unconnectedClusters();
     const [raw, packed] = [clusters.get('eu'), clusters.get('eu/packed')];
     expect(clusters.get('eu')).toBe(raw);
     expect(packed.slots).not.toBe(raw.slots);
-    expect(clusters.stores).toHaveLength(1);
-    expect(clusters.stores[0]).toBe(raw.store);
-    expect(clusters.packedStores).toMatchObject([{ isPacked: true }]);
   });
 
   test.each([

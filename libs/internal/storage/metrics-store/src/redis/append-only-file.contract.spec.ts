@@ -33,6 +33,7 @@ async function restartWith(line: string) {
   await first.store.write([reportOf('web-1', TIME, { load1: 1 })], lasting(600_000, TIME));
   first.store.keepWatermark(1, 'log', 7);
   await expect.poll(() => first.store.readWatermark(1, 'log')).toBe(7);
+  const { caveat } = first.store;
   await first.store.close();
   await first.server.stop();
 
@@ -41,12 +42,13 @@ async function restartWith(line: string) {
   const hasReport = (await client.exists(`monitor:metrics:web-1:${TIME}`)) === 1;
   const hasWatermark = (await store.readWatermark(1, 'log')) === 7;
   await Promise.all([client.quit(), store.close()]);
-  return { hasReport, hasWatermark };
+  return { hasReport, hasWatermark, caveat };
 }
 
-test('a server that drops the writes of scripts at its start drops the watermark too', async () => {
-  const { hasReport, hasWatermark } = await restartWith('user default off');
+test('a server that drops the writes of scripts drops the watermark too, after a warning', async () => {
+  const { hasReport, hasWatermark, caveat = '' } = await restartWith('user default off');
   expect(hasWatermark).toBe(hasReport);
+  expect(caveat.includes(String(SAFE_LINE))).toBe(!hasReport);
 });
 
 test("the manual's ACL line loses nothing", async () => {

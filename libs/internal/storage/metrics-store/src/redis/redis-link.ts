@@ -12,6 +12,7 @@ import {
 } from '@ringwatch/redis-client';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import type { StoreIdentity } from '../metrics-store.ts';
+import { OwnedClient, type Claim } from '../ownership/owned-client.ts';
 import { commandsOf } from './redis-commands.ts';
 import { RedisSchemas } from './redis-schemas.ts';
 import { RedisState } from './redis-state.ts';
@@ -25,6 +26,8 @@ export interface RedisLinkOptions {
   readonly prefix?: string | undefined;
   /** The server that handles `range`. Default `primary`. */
   readonly reads?: ReadsFrom | undefined;
+  /** Restricts the link to a database that belongs to this broker's cluster. */
+  readonly claim?: Claim | undefined;
   readonly clock?: Clock;
   readonly logger?: Logger;
 }
@@ -55,10 +58,11 @@ export class RedisLink implements HistoryLink {
 
   /** Connects automatically. @throws {Fault} `invalid_argument` for an invalid URL. */
   constructor(options: RedisLinkOptions) {
-    const { url, reads, clock = systemClock, logger = silentLogger, prefix } = options;
+    const { url, reads, clock = systemClock, logger = silentLogger, prefix, claim } = options;
     const profile = parseRedisUrl(url).mode === 'cluster' ? 'tagged' : 'bare';
     const { keyspace = new Keyspace({ profile, ...(prefix !== undefined && { prefix }) }) } = options;
-    this.client = new RedisClient({ url, reads, clock, logger });
+    const connection = { url, reads, clock, logger };
+    this.client = claim ? new OwnedClient(connection, keyspace, claim) : new RedisClient(connection);
     this.clock = clock;
     this.keys = keyspace;
     this.#logger = logger;
@@ -81,6 +85,11 @@ export class RedisLink implements HistoryLink {
   async readServers(): Promise<readonly ServerInfo[]> {
     await this.#begun;
     return this.state.readServers();
+  }
+
+  /** See `Ownership.refusal`. */
+  get refusal(): string | undefined {
+    return this.client instanceof OwnedClient ? this.client.refusal : undefined;
   }
 
   /** A warning for the operator about the servers' configuration. */

@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto';
 import { Fault, formatHostPort, type Clock } from '@ringwatch/kernel';
 import {
   checkServerInfo,
+  dropsScriptsAtRestart,
   isWrongType,
   readCanaries,
   readServerInfo,
@@ -22,7 +23,7 @@ import type { StoreIdentity } from '../metrics-store.ts';
 
 /** Warn when a server uses this fraction of its `maxmemory`, because it will soon reject writes. */
 const FULLNESS_MAX = 0.9;
-export const WATERMARK_LIFETIME_MS = lifetimeMsOf('watermark', DEFAULT_RETENTION) as number;
+const WATERMARK_LIFETIME_MS = lifetimeMsOf('watermark', DEFAULT_RETENTION) as number;
 /**
  * A script with two writes enters the append-only file as a transaction, as the data does. Some servers drop
  * transactions when they load that file (valkey#3983), and the watermark must be lost with them.
@@ -34,8 +35,14 @@ const KEEP_WATERMARK = `
 const KEEP_EVERY_MS = 5_000;
 /** How long an identity is cached. */
 const IDENTITY_AGE_MAX_MS = 1_000;
+const ACL_CHECK_EVERY_MS = 5_000;
+const UNSAFE_ACL =
+  'redis will drop the history at its next restart: its user default may not write, as with the line ' +
+  '"user default off"; change the line to "user default off ~* &* +@all", and run ACL LOAD';
 
 export class RedisState {
+  #hasUnsafeAcl = false;
+  #aclCheckedAtMs = Number.NEGATIVE_INFINITY;
   #identity: Promise<StoreIdentity> | undefined;
   #identityAtMs = 0;
   /** The identity of the currently connected servers. Undefined until it has been read. */
@@ -57,7 +64,7 @@ export class RedisState {
 
   /** A warning for the operator about the servers' configuration. */
   get caveat(): string | undefined {
-    return this.#caveat;
+    return this.#hasUnsafeAcl ? UNSAFE_ACL : this.#caveat;
   }
 
   /**
@@ -143,10 +150,24 @@ export class RedisState {
     });
   }
 
+  /** @param infos in the order of the primaries. */
+  async #checkAcl(infos: readonly ServerInfo[]): Promise<void> {
+    const nowMs = this.clock.monotonicMs();
+    if (nowMs - this.#aclCheckedAtMs < ACL_CHECK_EVERY_MS) return;
+    this.#aclCheckedAtMs = nowMs;
+    const checks = this.client.primaries.map(async (server, i) => {
+      const info = infos[i];
+      return info !== undefined && dropsScriptsAtRestart(server, info, this.keys.host('h'));
+    });
+    this.#hasUnsafeAcl = (await Promise.all(checks)).includes(true);
+  }
+
   async #read(): Promise<StoreIdentity> {
     const infos = await this.readServers();
     for (const info of infos) checkServerInfo(info, this.client.isCluster);
     this.#caveat = caveatOf(infos);
+    // The identity reports an outage.
+    this.#checkAcl(infos).catch(() => undefined);
     const canaries = await readCanaries(
       this.client,
       this.keys.beacons.map((beacon) => this.keys.canary(beacon)),

@@ -42,7 +42,6 @@ import {
 } from '../metrics-store.ts';
 import { ignoreWrongType, RedisHosts } from './redis-hosts.ts';
 import { RedisLink, type RedisLinkOptions } from './redis-link.ts';
-import { readKeySpaceWriters, type KeySpaceWriters } from './key-space-writers.ts';
 import { MoveDestination } from './move-destination.ts';
 import { ReportCodec, type CodecName } from './report-codec.ts';
 import { ReportReader } from './report-reader.ts';
@@ -103,8 +102,9 @@ export class RedisStore implements MetricsStore {
     return this.#link.readServers();
   }
 
-  readWriters(): Promise<KeySpaceWriters> {
-    return readKeySpaceWriters(this.#link.client, this.#link.keys);
+  /** See `Ownership.refusal`. */
+  get refusal(): string | undefined {
+    return this.#link.refusal;
   }
 
   async write(reports: readonly Report[], options: WriteOptions): Promise<readonly WriteOutcome[]> {

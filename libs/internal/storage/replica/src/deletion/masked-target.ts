@@ -51,6 +51,7 @@ export function maskTarget(target: HistoryTarget, source: MaskSource): HistoryTa
   return {
     id,
     scope,
+    knownGaps: target.knownGaps,
     retentionMs,
     sealedUntil,
     viewBlocks() {

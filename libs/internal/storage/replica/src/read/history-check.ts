@@ -74,6 +74,14 @@ export class HistoryCheck {
         why: 'the store lost reports that the log no longer retains',
         cause: 'lost',
       });
+    this.#addKnownGaps(start);
+  }
+
+  #addKnownGaps(start: number): void {
+    const { lostUntil = -Infinity, keptSince = -Infinity } = this.history.target.knownGaps?.() ?? {};
+    if (start < keptSince) this.add({ keptSince });
+    const why = 'some history was lost before it reached this store';
+    if (start <= lostUntil) this.gaps.push({ what: 'history', to: lostUntil, why, cause: 'lost' });
   }
 
   #addGap(from: number, to: number, cause: GapCause, why: string): void {

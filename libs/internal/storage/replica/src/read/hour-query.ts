@@ -5,7 +5,7 @@
  */
 import type { BlockHint, MetricSelection, SummarisedHour } from '@ringwatch/metrics';
 import type { LoggedSpans } from '../log/logged-spans.ts';
-import type { History } from '../target.ts';
+import { findKnownGapEnd, type History } from '../target.ts';
 
 const HOUR_SECONDS = 3_600;
 /** The retention of rollups. */
@@ -80,9 +80,11 @@ export class HourQuery {
     const keptSince = Math.max((nowMs() - target.retentionMs(hostId)) / 1_000, expiredUntil) + HOUR_SECONDS;
     const kept = starts.filter((hour) => hour >= keptSince);
     // Reports that have begun to expire cannot replace a rollup, even while some of them are unflushed.
-    const isUnflushed = (hour: number): boolean =>
-      hour >= keptSince - HOUR_SECONDS && logged.neededFor(hour, hour + HOUR_SECONDS) > flushed;
-    const unwritten = starts.filter((hour) => hour <= lostUntil || isUnflushed(hour));
+    const knownGapEnd = findKnownGapEnd(target);
+    const isIncomplete = (hour: number): boolean =>
+      hour >= keptSince - HOUR_SECONDS &&
+      (hour <= knownGapEnd || logged.neededFor(hour, hour + HOUR_SECONDS) > flushed);
+    const unwritten = starts.filter((hour) => hour <= lostUntil || isIncomplete(hour));
     const unmarked = (await target.summaries?.missingHours(kept)) ?? [];
     return new Set([...unwritten, ...(await hoursWithReports(target, hostId, unmarked, select))]);
   }

@@ -1,7 +1,7 @@
 /** Reads the window summaries of a partition, and omits the summaries that may lack reports. */
 import type { MetricSelection, SummarisedHosts } from '@ringwatch/metrics';
 import type { LoggedSpans } from '../log/logged-spans.ts';
-import type { History, HistoryTarget } from '../target.ts';
+import { findKnownGapEnd, type History, type HistoryTarget } from '../target.ts';
 
 /** The window width for targets without summaries. */
 const WINDOW_SECONDS = 600;
@@ -31,8 +31,10 @@ export class SummaryQuery {
     select: MetricSelection,
   ): Promise<(readonly SummarisedHosts[] | undefined)[]> {
     const { flushed = 0, lostUntil = Number.NEGATIVE_INFINITY } = place?.mark() ?? {};
+    const knownGapEnd = findKnownGapEnd(place?.target);
     const isWritten = (window: number): boolean =>
-      window > lostUntil && this.options.logged.neededFor(window, window + windowSeconds) <= flushed;
+      window > Math.max(lostUntil, knownGapEnd) &&
+      this.options.logged.neededFor(window, window + windowSeconds) <= flushed;
     const tables = await readSummaries(place?.target, windows, select);
     return windows.map((window, i) => (isWritten(window) ? tables[i] : undefined));
   }

@@ -7,7 +7,7 @@ import {
   type Tombstone,
 } from '@ringwatch/history-blocks';
 import { intervalOf, isFirstDeleted, type HostRecord } from '@ringwatch/partition';
-import type { ReplicaView } from '@ringwatch/replica';
+import { findKnownGapEnd, type ReplicaView } from '@ringwatch/replica';
 import { expiredUntil } from '../../model/expiry.ts';
 import { ceilHour } from '../../model/hours.ts';
 import { cachedLabelsOf } from '../../model/host-labels.ts';
@@ -101,7 +101,8 @@ export function usableViewOf(
 function hasLossFrom(replica: ReplicaView, start: number): boolean {
   const { isShared, histories } = replica.targets;
   const ends = isShared ? histories.map(({ mark }) => mark()?.lostUntil) : [replica.flush.lostUntil];
-  return ends.some((end) => end !== undefined && start <= end);
+  const knownEnds = histories.map(({ target }) => findKnownGapEnd(target));
+  return [...ends, ...knownEnds].some((end) => end !== undefined && start <= end);
 }
 
 async function selectHosts(
