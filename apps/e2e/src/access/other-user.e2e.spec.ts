@@ -116,6 +116,8 @@ async function exchange(address: string, text: string): Promise<string> {
 }
 
 describe('the default start', () => {
+  const failing = createServer((_, response) => response.writeHead(400).end());
+  let failingAddress: string;
   let owner: LocalUser;
   let settingsUrl: string;
   let brokerUrl: string;
@@ -128,12 +130,13 @@ describe('the default start', () => {
       if (nobody.run('test', '-r', appMain('cli')).status === 0) uid = OWNER;
       owner = new LocalUser(uid);
     }
-    const closed = '127.0.0.1:9';
+    await once(failing.listen(0, '127.0.0.1'), 'listening');
+    failingAddress = `127.0.0.1:${(failing.address() as AddressInfo).port}`;
     const flags = [
       '--webhook-url',
-      `http://${closed}/${SECRET}`,
+      `http://${failingAddress}/${SECRET}`,
       '--scrape',
-      `http://a:${SECRET}@${closed}/m`,
+      `http://a:${SECRET}@${failingAddress}/m`,
     ];
     system = await launchAs(uid, ...flags);
     settingsUrl = system.configSync.url + SETTINGS;
@@ -143,6 +146,7 @@ describe('the default start', () => {
   });
 
   afterAll(async () => {
+    failing.close();
     for (const user of [nobody, owner]) user?.[Symbol.dispose]();
     await system?.[Symbol.asyncDispose]();
   });
@@ -151,7 +155,7 @@ describe('the default start', () => {
     test('refuses every route that changes, says how to sign in, and leaks nothing', async () => {
       // A failed notification and a failed scrape have errors that could quote their URLs.
       expect((await sendJson('POST', `${system.gateway.url}/api/v1/receivers/test`, {})).ok).toBe(true);
-      await expect.poll(readTargets, SOON).toContain('127.0.0.1:9');
+      await expect.poll(readTargets, SOON).toContain(failingAddress);
       const before = await send('GET', settingsUrl);
       const results = await tryRoutes();
       const guarded = results.filter(({ right }) => !OPEN_ON_LOOPBACK.has(right));

@@ -1,6 +1,7 @@
 /** The access rules of a start without `--listen`: all local users read and send, and the owner changes. */
+import { join } from 'node:path';
 import { ensureOwnerToken, type OwnerToken } from '@ringwatch/deployment/owner';
-import { hasSocketOwners } from '@ringwatch/kernel/system';
+import { hasSocketOwners, makePrivateFolder } from '@ringwatch/kernel/system';
 import type { SecuredSystem } from './listen/secured-system.ts';
 import type { App } from './processes/app-bundles.ts';
 import type { StartOptions } from './start-options.ts';
@@ -20,6 +21,7 @@ export async function prepareLocalAccess(
 ): Promise<LocalAccess | undefined> {
   const isOpenedByHand = Boolean(env['RINGWATCH_LISTEN'] && env['RINGWATCH_INSECURE']);
   if (listen !== undefined || env['RINGWATCH_ACCESS'] || isOpenedByHand) return undefined;
+  makePrivateFolder(join(data, 'secrets'), ['access.json', 'tokens']);
   const token = await ensureOwnerToken(data);
   return { ...token, presentedTokenFile: hasSocketOwners() ? undefined : token.tokenFile };
 }

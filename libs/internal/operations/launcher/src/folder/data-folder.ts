@@ -17,6 +17,8 @@ const ENTRIES = [
   'last-start.json',
   'listen.json',
   'receivers.yml',
+  'recovery.key',
+  'recovery.state',
   'restore-unfinished',
   'running.json',
   'secrets',
