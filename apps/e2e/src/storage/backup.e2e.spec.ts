@@ -3,6 +3,7 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execPath } from 'node:process';
@@ -72,7 +73,7 @@ async function startSystem(
   return { sync, cluster: await BrokerCluster.start(brokers, undefined, flags) };
 }
 
-async function store({ http }: ChildApp, ...words: readonly string[]) {
+async function store({ http }: Pick<ChildApp, 'http'>, ...words: readonly string[]) {
   const args = [appMain('cli'), '--json', '--broker', http, 'store', ...words];
   const { code, stdout, stderr } = await promisify(execFile)(execPath, args).then(
     (output) => ({ ...output, code: 0 }),
@@ -188,4 +189,23 @@ test('a backup of version 1 is restored, and its expired reports become rollups'
   const { reports, labels, steps } = await answersOf(target);
   expect([reports, labels]).toEqual([sent, { rack: 'r7' }]);
   expect(steps.map(({ metrics }) => metrics['load1'])).toEqual([7, 29.5, 89.5]);
+});
+
+test('a backup of a cluster of a later version counts as incomplete', async () => {
+  const broker = await ChildApp.start({
+    main: appMain('broker'),
+    args: ['--http-port', '0', '--grpc-port', '0', '--partitions', '1', '--data-dir', join(folder, 'later')],
+  });
+  const relay = async (path = ''): Promise<string> => {
+    const body = (await (await fetch(`${broker.http}${path}`)).json()) as object;
+    return JSON.stringify(path === '/api/v1/cluster' ? { ...body, version: 99 } : body);
+  };
+  await using proxy = createServer((request, response) => {
+    void relay(request.url).then((body) => response.setHeader('content-type', 'application/json').end(body));
+  });
+  const port = await freePort();
+  proxy.listen(port, '127.0.0.1');
+  const backup = await store({ http: `http://127.0.0.1:${port}` }, 'backup', join(folder, 'later-backup'));
+  expect(backup.code).toBe(1);
+  expect(backup.result).toMatchObject({ lacks: [expect.stringContaining('cluster version 99')] });
 });

@@ -1,5 +1,6 @@
 /** `ringwatch store backup`. A part that cannot be read is listed in `lacks`, and the rest is kept. */
 import { BrokerQueries } from '@ringwatch/broker-client';
+import { CLUSTER_VERSION } from '@ringwatch/cluster';
 import type { GetLatestReply } from '@ringwatch/contracts';
 import type { BlockOrigin, RangeSeconds } from '@ringwatch/history-blocks';
 import { compileGlob } from '@ringwatch/kernel';
@@ -82,6 +83,7 @@ export async function writeParts(
     const source = new BackupSource(broker, queries, options);
     const system = await source.describe();
     await source.checkClock(system);
+    await source.checkVersion();
     const configuration = await writePart(store, 'configuration', source.configuration(system));
     const silences = await writePart(store, 'silences', source.silences(system));
     const secrets = await source.writeServer(store);
@@ -169,6 +171,15 @@ class BackupSource {
     if (held === undefined) return;
     if (held.isWhole) this.#addGap(held.description);
     else this.#options.log(`warning: the backup may lack ${held.description}`);
+  }
+
+  /** A later release may store kinds of data that this one does not request. */
+  async checkVersion(): Promise<void> {
+    const { version } = await this.#broker.cluster();
+    if (version <= CLUSTER_VERSION) return;
+    this.#addGap(
+      `the new data of cluster version ${version} (limit ${CLUSTER_VERSION}); upgrade this command`,
+    );
   }
 
   async *configuration(system: SystemDescription | undefined): AsyncGenerator<string[]> {
