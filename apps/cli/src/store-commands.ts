@@ -22,7 +22,12 @@ import { credentialsDirOption, loginUrl } from './redis-login.ts';
 import { addReportCommands } from './report-commands.ts';
 import type { MoveOptions } from './store-move.ts';
 import { confirmHostDeletion } from './hosts/host-actions.ts';
-import { addDeleteEmbedded, checkMoveFlags, moveEmbedded } from './move/embedded-commands.ts';
+import {
+  addDeleteEmbedded,
+  checkMoveFlags,
+  moveEmbedded,
+  parseIgnoredChecks,
+} from './move/embedded-commands.ts';
 
 const DEFAULT_HISTORY_DAYS = DEFAULT_RETENTION.historyMs / DAY_MS;
 const ROLLUP_DAYS_MAX = 400;
@@ -34,7 +39,8 @@ interface PlanFlags {
   readonly rollupDays: string;
 }
 
-type MoveFlags = Omit<MoveOptions, 'broker' | 'onProgress' | 'rate' | 'windowSeconds'> & {
+type MoveFlags = Omit<MoveOptions, 'broker' | 'ignoredChecks' | 'onProgress' | 'rate' | 'windowSeconds'> & {
+  readonly ignoreChecks?: string;
   readonly rate: string;
   readonly window: string;
   readonly credentialsDir?: string;
@@ -152,7 +158,7 @@ function addMoveAndPlanCommands(store: Command, context: CommandContext): void {
     .option('--rate <reports>', 'maximum reports per second', '10000')
     .option('--window <seconds>', 'the --history-window-seconds value of the brokers', '600')
     .option('--dry-run', 'from embedded: check Redis, and copy nothing')
-    .option('--ignore-checks <names>', 'from embedded: only warn of capacity, persistence or eviction')
+    .option('--ignore-checks <names>', "only warn of the destination's capacity, persistence or eviction")
     .option('--accept-loss', 'from embedded: complete the move without the history that cannot be copied')
     .action(async (given: MoveFlags, command: Command) => {
       const isEmbedded = given.from === 'embedded';
@@ -170,6 +176,7 @@ function addMoveAndPlanCommands(store: Command, context: CommandContext): void {
         to,
         rate,
         windowSeconds,
+        ignoredChecks: parseIgnoredChecks(given.ignoreChecks),
         broker: api(),
         onProgress: logProgress,
       }).catch((error: unknown) => {

@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { listUnmovedHosts } from '@ringwatch/backup';
 import { compileGlob } from '@ringwatch/kernel';
 import {
-  checkDestination,
+  compareDestination,
   moveHost,
   RedisHistory,
   RedisStore,
@@ -32,6 +32,8 @@ export interface MoveOptions {
   readonly hosts: string;
   /** Maximum reports per second. */
   readonly rate: number;
+  /** The checks of the destination that only warn. */
+  readonly ignoredChecks: readonly string[];
   readonly broker: BrokerApi;
   readonly onProgress: (line: string) => void;
 }
@@ -87,7 +89,7 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
     const isSelected = compileGlob(options.hosts);
     const stored = await allHosts(from, packed);
     const hostIds = stored.filter(isSelected);
-    await warnOfDestination(from, to, hostIds.length / Math.max(1, stored.length));
+    await checkSafety([from, to], hostIds.length / Math.max(1, stored.length), options.ignoredChecks);
     const outcomes = new Map<string, Outcome>();
     const others = new Set<string>();
     let copiedReports = 0;
@@ -137,11 +139,21 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
   }
 }
 
-/** @param share the fraction of the source's hosts that may move. */
-async function warnOfDestination(from: RedisStore, to: RedisStore, share: number): Promise<void> {
-  const sourceBytes = (await from.readServers()).reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0);
-  const findings = checkDestination(await to.destination.readPrimaries(), share * sourceBytes);
-  printWarnings(findings.map(({ detail }) => `the destination: ${detail}`));
+/** The move deletes the source's keys. @param share the fraction of the source's hosts that may move. */
+async function checkSafety(
+  [from, to]: readonly [RedisStore, RedisStore],
+  share: number,
+  ignoredChecks: readonly string[],
+): Promise<void> {
+  const source = await from.destination.readPrimaries();
+  const sourceBytes = source.reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0);
+  const findings = compareDestination(source, await to.destination.readPrimaries(), share * sourceBytes);
+  const failures = findings.filter(({ check, isFailure }) => isFailure && !ignoredChecks.includes(check));
+  const warnings = findings.filter((finding) => !failures.includes(finding));
+  printWarnings(warnings.map(({ detail }) => `the destination: ${detail}`));
+  if (failures.length === 0) return;
+  const causes = failures.map(({ check, detail }) => `${detail} (or pass --ignore-checks ${check})`);
+  throw new Failure(['cannot move the history to this destination:', ...causes].join('\n  '));
 }
 
 /** Hosts with reports, newest first, and then hosts that have only samples. */

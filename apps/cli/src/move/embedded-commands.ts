@@ -7,8 +7,8 @@ import { awaitSwitch } from './await-switch.ts';
 import { OutageWait } from './outage-wait.ts';
 
 const CHECKS = ['capacity', 'persistence', 'eviction'];
-const EMBEDDED_FLAGS = ['dryRun', 'ignoreChecks', 'acceptLoss'];
-const COMMON_FLAGS = ['from', 'rate'];
+const EMBEDDED_FLAGS = ['dryRun', 'acceptLoss'];
+const COMMON_FLAGS = ['from', 'rate', 'ignoreChecks'];
 const REQUIRED_REDIS_FLAGS = ['to', 'cluster'];
 const DELETION_WAIT_MS = 60_000;
 
@@ -36,15 +36,19 @@ export function checkMoveFlags(command: Command, isEmbedded: boolean): void {
   }
 }
 
+export function parseIgnoredChecks(text: string | undefined): string[] {
+  const names = text?.split(',') ?? [];
+  const unknown = names.find((name) => !CHECKS.includes(name));
+  if (unknown === undefined) return names;
+  throw new Failure(`--ignore-checks: "${unknown}" is not one of ${CHECKS.join(', ')}`, EXIT.usage);
+}
+
 export async function moveEmbedded(
   { api, print }: CommandContext,
   { dryRun = false, acceptLoss = false, ignoreChecks }: Flags,
   rate: number,
 ): Promise<void> {
-  const ignoredChecks = ignoreChecks?.split(',') ?? [];
-  const unknown = ignoredChecks.find((name) => !CHECKS.includes(name));
-  if (unknown !== undefined)
-    throw new Failure(`--ignore-checks: "${unknown}" is not one of ${CHECKS.join(', ')}`, EXIT.usage);
+  const ignoredChecks = parseIgnoredChecks(ignoreChecks);
   const broker = api();
   const { describeCopied, EmbeddedMove } = await import('./embedded-move.ts');
   await awaitSwitch(broker);

@@ -52,5 +52,5 @@ export { deleteEmbeddedSeries } from './deletion/embedded-step.ts';
 export { SettledWindows, type SettledWindow } from './redis/settled-windows.ts';
 export { EmbeddedLifetimes } from './retention/embedded-lifetimes.ts';
 export { isStoreFull, type RetainedSpan, type StoredLifetimes } from './retention/stored-lifetimes.ts';
-export { checkDestination, type PrimaryFacts } from './redis/destination-checks.ts';
+export { checkDestination, compareDestination, type PrimaryFacts } from './redis/destination-checks.ts';
 export { SourceDeletions } from './redis/source-deletions.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkDestination, parsePrimaryFacts } from './destination-checks.ts';
+import { checkDestination, compareDestination, parsePrimaryFacts } from './destination-checks.ts';
 
 const SOUND = ['used_memory:100', 'maxmemory:1000', 'maxmemory_policy:noeviction', 'aof_enabled:1'];
 const parse = (...lines: string[]) => parsePrimaryFacts([...SOUND, ...lines].join('\r\n'));
@@ -29,4 +29,24 @@ test('the slowest online replica sets the replicated offset', () => {
     (state, i) => `slave${i}:ip=::1,port=1,state=${state},lag=0`,
   );
   expect(parse(...replicas).replicatedOffset).toBe(7);
+});
+
+test('a move between servers fails only the checks that make the history less safe', () => {
+  const safe = {
+    usedBytes: 1,
+    limitBytes: 100,
+    evictionPolicy: 'noeviction',
+    hasAof: true,
+    hasFailedSave: false,
+    replicas: 0,
+  };
+  const volatile = { ...safe, hasAof: false };
+  const failed = (source: typeof safe, destination: typeof safe, addedBytes = 0) =>
+    compareDestination([source], [destination], addedBytes)
+      .filter(({ isFailure }) => isFailure)
+      .map(({ check }) => check);
+  expect(failed(safe, volatile)).toEqual(['persistence']);
+  expect(failed(volatile, volatile)).toEqual([]);
+  expect(failed(volatile, { ...volatile, evictionPolicy: 'allkeys-lru' })).toEqual(['eviction']);
+  expect(failed({ ...safe, usedBytes: 99 }, safe, 99)).toEqual(['capacity']);
 });

@@ -66,6 +66,20 @@ export function checkDestination(
   });
 }
 
+/** As {@link checkDestination}, but a risk that the history already runs in `source` is only a warning. */
+export function compareDestination(
+  source: readonly PrimaryFacts[],
+  primaries: readonly PrimaryFacts[],
+  addedBytes: number,
+): DestinationFinding[] {
+  const risks = checkDestination(source, 0).filter(
+    ({ check, isFailure }) => isFailure && check !== 'capacity',
+  );
+  return checkDestination(primaries, addedBytes).map((finding) =>
+    risks.some(({ check }) => check === finding.check) ? { ...finding, isFailure: false } : finding,
+  );
+}
+
 function checkCapacity(
   { usedBytes, limitBytes }: PrimaryFacts,
   addedBytes: number,
