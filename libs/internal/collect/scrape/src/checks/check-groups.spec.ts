@@ -75,8 +75,11 @@ test.each([
   ['targets: [a:1]\n  checks: [http://a]', 'line 3: a group has both'],
   ['targets: [a]\n  check: http', 'line 3: unknown key "check"; list the URLs'],
   ['targets: [a]\n  module: icmp', 'line 3: the agent has no ICMP or DNS checks'],
-])('the group %j makes the file invalid', async (group, message) => {
-  await expect(parseChecks(`- targets: [b:1]\n- ${group}`)).rejects.toThrow(`${FILE}, ${message}`);
+])('the group %j is skipped, and stops no other', async (group, message) => {
+  expect(await parseChecks(`- targets: [b:1]\n- ${group}\n- checks: [http://c]`)).toMatchObject({
+    targets: [{ hostId: 'b' }, { url: 'http://c/' }],
+    problems: [expect.stringContaining(`${FILE}, ${message}`)],
+  });
 });
 
 test('a JSON file has line numbers too', async () => {

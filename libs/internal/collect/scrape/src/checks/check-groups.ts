@@ -1,12 +1,12 @@
-/** Reads the checks of a target file. An invalid group fails the file; an invalid URL is skipped. */
+/** Reads the checks of a target file. An invalid group or URL is skipped. */
 import { X509Certificate } from 'node:crypto';
 import { dirname, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { Fault } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
 import { readContent } from '../discovery/file-discovery.ts';
-import { readLabels, type CheckGroup } from '../discovery/target-file.ts';
-import { redactUrl, type Check, type Discovery, type Target, type TargetDefaults } from '../target.ts';
+import { readLabels, type CheckGroup, type ParsedGroups } from '../discovery/target-file.ts';
+import { redactUrl, type Check, type Target, type TargetDefaults } from '../target.ts';
 import { BLACKBOX_REMEDY, isBlackboxKind, targetOfCheck } from './check-target.ts';
 
 export interface FileCheckOptions extends TargetDefaults {
@@ -40,16 +40,25 @@ class InvalidGroup extends Fault {
   }
 }
 
-/** @throws {Fault} `invalid_argument`. */
 export async function readCheckGroups(
   groups: readonly CheckGroup[],
   file: TargetFile,
   options: FileCheckOptions,
-): Promise<Discovery> {
+): Promise<ParsedGroups<Target>> {
   const targets = new Map<string, Target>();
   const findings: Finding[] = [];
+  let hasInvalidGroup = false;
   for (const group of groups) {
-    const { urls, labels, check } = await readGroupOrFail(group, file);
+    let read: Group;
+    try {
+      read = readGroup(group.fields, dirname(file.path));
+    } catch (error) {
+      if (!(error instanceof InvalidGroup)) throw error;
+      findings.push({ group: group.index, key: error.key, problem: error.detail });
+      hasInvalidGroup = true;
+      continue;
+    }
+    const { urls, labels, check } = read;
     const caProblem = options.verifiesCaFiles === true ? await findCaProblem(check.caFile) : undefined;
     if (caProblem !== undefined) findings.push({ group: group.index, key: 'ca_file', problem: caProblem });
     for (const [item, url] of urls.entries()) {
@@ -62,7 +71,8 @@ export async function readCheckGroups(
       }
     }
   }
-  return { targets: [...targets.values()], problems: await formatFindings(findings, file) };
+  const problems = await formatFindings(findings, file);
+  return { targets: [...targets.values()], problems, ...(hasInvalidGroup && { hasInvalidGroup }) };
 }
 
 function addTarget(targets: Map<string, Target>, target: Target): void {
@@ -78,19 +88,6 @@ interface Group {
   readonly urls: readonly (string | null)[];
   readonly labels: Labels;
   readonly check: Check;
-}
-
-async function readGroupOrFail({ index, fields }: CheckGroup, file: TargetFile): Promise<Group> {
-  try {
-    return readGroup(fields, dirname(file.path));
-  } catch (error) {
-    if (!(error instanceof InvalidGroup)) throw error;
-    const [detail = ''] = await formatFindings(
-      [{ group: index, key: error.key, problem: error.detail }],
-      file,
-    );
-    throw new Fault('invalid_argument', detail, { reason: 'target_file_malformed' });
-  }
 }
 
 function readGroup(fields: CheckGroup['fields'], folder: string): Group {

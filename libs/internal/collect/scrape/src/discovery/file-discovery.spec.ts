@@ -46,6 +46,23 @@ test('an invalid target does not affect the others', async () => {
   });
 });
 
+test.each([
+  ['- target: [x:1]', 'group 2: unknown key "target"'],
+  ['- targets: x:1', 'group 2: "targets" must be a list'],
+  ['- x:1', 'group 2: expected "targets" and "labels"'],
+  ['- targets: [x:1', 'invalid YAML'],
+  ['- targets: ["x:1]', 'invalid YAML'],
+  ['- targets: [x:1]\n\tlabels: {}', 'line 4'],
+  ['- checks: [http://x]', 'Checks need a file of --scrape-file'],
+])('the entry %j stops no other', async (entry, problem) => {
+  const { targets, problems } = await parse(
+    'a.yml',
+    `# Hosts\n- targets: [a:1]\n${entry}\n- targets: [b:1]\n`,
+  );
+  expect(targets.map(({ hostId }) => hostId)).toEqual(['a', 'b']);
+  expect(problems[0]).toContain(problem);
+});
+
 test('a second YAML document is reported, and the first one is used', async () => {
   expect(await parse('a.yml', '- targets: [a:1]\n---\n- targets: [b:1]')).toMatchObject({
     targets: [{ hostId: 'a' }],
@@ -88,6 +105,19 @@ test('files are reloaded: an invalid file keeps its targets, and a deleted file 
   expect(await poll(2)).toEqual({ hosts: ['a', 'b'], problems: [expect.stringContaining('invalid YAML')] });
   rmSync(join(folder, 'a.yml'));
   expect(await poll(2)).toEqual({ hosts: ['b'], problems: [] });
+}, 60_000);
+
+test('a file with an invalid group runs its valid groups, and keeps its previous targets', async () => {
+  const { folder, poll } = follow('a.yml');
+  const change = async (text: string): Promise<unknown> => {
+    writeFileSync(join(folder, 'a.yml'), text);
+    return (await poll(2)).hosts;
+  };
+  await poll(0);
+  expect(await change('- targets: [a:1]\n- target: [b:1]')).toEqual(['a']);
+  expect(await change('- targets: [a:1]\n- targets: [b:1]')).toEqual(['a', 'b']);
+  expect(await change('- targets: [a:1, c:1]\n- target: [b:1]')).toEqual(['a', 'c', 'b']);
+  expect(await change('- targets: [c:1]')).toEqual(['c']);
 }, 60_000);
 
 test('a missing file is a problem until it is created', async () => {

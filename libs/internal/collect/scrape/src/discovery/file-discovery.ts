@@ -3,6 +3,7 @@
  *
  * 1. A change takes effect when two consecutive polls see it, so a file that is being rewritten is not used.
  * 2. A file that becomes invalid or unreadable keeps its previous targets. A deleted file loses them.
+ * 3. The valid groups of an invalid file add their targets.
  */
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
@@ -35,7 +36,7 @@ export interface FileDiscoveryOptions<T> extends FileSelection {
 type Contents = ReadonlyMap<string, Buffer | string>;
 
 export const POLL_MS = 1_000;
-const FILE_BYTES_MAX = 4 * 1024 * 1024;
+export const FILE_BYTES_MAX = 4 * 1024 * 1024;
 const FILES_MAX = 1_000;
 
 /** Runs until `signal` aborts. */
@@ -72,11 +73,16 @@ async function parseFiles<T>(
 ): Promise<ReadonlyMap<string, SourceState<T>>> {
   const files = new Map<string, SourceState<T>>();
   for (const [path, content] of contents) {
+    const last = previous.get(path) ?? { targets: [], unanswered: [path] };
     try {
       if (typeof content === 'string') throw new Error(content);
-      files.set(path, await parseTargetFile(path, content, targetOf, readChecks));
+      const { hasInvalidGroup, ...found } = await parseTargetFile(path, content, targetOf, readChecks);
+      if (hasInvalidGroup) {
+        const all = [...found.targets, ...last.targets];
+        const targets = [...new Map(all.map((target) => [JSON.stringify(target), target])).values()];
+        files.set(path, { ...last, targets, problems: found.problems });
+      } else files.set(path, found);
     } catch (error) {
-      const last = previous.get(path) ?? { targets: [], unanswered: [path] };
       files.set(path, { ...last, problems: [toFault(error).detail] });
     }
   }
