@@ -52,3 +52,35 @@ test.each([
   expect(stdout).toContain(cause);
   expect(String(error)).toContain('correct the listed problems');
 });
+
+const numbered = (count: number, format: (i: number) => string): string =>
+  Array.from({ length: count }, (_, i) => format(i)).join('');
+
+test.each([
+  [
+    'too many checks',
+    `- checks:\n${numbered(10_001, (i) => `  - http://h${i}\n`)}`,
+    '(limit 10000 per agent)',
+  ],
+  ['too many bytes', `- targets: [a:1]\n${'# é\n'.repeat(2 ** 20)}`, '(limit 4194304); split it'],
+])('check-config names the limit of a target file with %s', { timeout: 30_000 }, async (_, text, limit) => {
+  const { stdout, error } = await checkFile('targets.yml', text);
+  expect(stdout.trimEnd().split('\n').slice(0, -1)).toEqual([expect.stringContaining(limit)]);
+  expect(String(error)).toContain('correct the listed problems');
+});
+
+test.each([
+  ['rules', '{alert: A, expr: up}', 'the files have 20001 rules (limit 20000)'],
+  [
+    'values',
+    `{alert: A, expr: up, labels: {${numbered(50, (i) => `l${i}: a, `)}}}`,
+    'limit of 250000 values',
+  ],
+])('rules check names only the limit of too many %s', { timeout: 60_000 }, async (_, rule, limit) => {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-check-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'rules.yml');
+  writeFileSync(path, `groups:\n- name: g\n  rules:\n  - &r ${rule}\n${'  - *r\n'.repeat(20_000)}`);
+  const { stdout } = await ringwatch('rules', 'check', path);
+  expect(stdout.trimEnd().split('\n')).toEqual([expect.stringContaining(limit)]);
+});

@@ -1,7 +1,7 @@
 /** Reads Prometheus rule files, and checks each rule as config-sync would. */
 import { readFile, stat } from 'node:fs/promises';
 import { documentOf, problemsOf, readsAlerts, type FileRule, type RuleDocument } from '@ringwatch/alerting';
-import { DOCUMENT_BYTES_MAX, familySchema } from '@ringwatch/config-store';
+import { DOCUMENT_BYTES_MAX, familySchema, RULE_DOCUMENTS_MAX } from '@ringwatch/config-store';
 import { toFault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/text';
 import { parseDuration } from '@ringwatch/promql';
@@ -225,8 +225,12 @@ export async function readRuleFiles(files: readonly string[]): Promise<RuleFiles
       results.push({ rules: [], errors });
     }
   }
-  return {
-    rules: results.flatMap(({ rules }) => rules),
-    errors: results.flatMap(({ errors }) => errors),
-  };
+  const rules = results.flatMap((result) => result.rules);
+  const errors = results.flatMap((result) => result.errors);
+  const excess = rules[RULE_DOCUMENTS_MAX];
+  if (excess !== undefined && errors.length === 0) {
+    const message = `the files have ${rules.length} rules (limit ${RULE_DOCUMENTS_MAX}); remove some`;
+    errors.push({ file: excess.file, line: excess.line, message });
+  }
+  return { rules, errors };
 }

@@ -47,8 +47,9 @@ export class YamlTree {
     if (root.node !== undefined) this.roots.push(root);
   }
 
+  /** Beyond the limit of values, every mapping and list reads as empty, so further errors would be false. */
   fail(line: number, message: string): void {
-    this.errors.push({ line, message });
+    if (this.#entriesLeft >= 0) this.errors.push({ line, message });
   }
 
   /** Whether the value is absent, null, '', [] or {}. */
@@ -123,11 +124,10 @@ export class YamlTree {
   }
 
   #counted<T>({ line }: Entry, items: readonly T[]): readonly T[] {
-    const wasWithinLimit = this.#entriesLeft >= 0;
+    if (items.length > this.#entriesLeft)
+      this.fail(line, `the file exceeds the limit of ${ENTRIES_MAX} values; split it`);
     this.#entriesLeft -= items.length;
-    if (this.#entriesLeft >= 0) return items;
-    if (wasWithinLimit) this.fail(line, `the file exceeds the limit of ${ENTRIES_MAX} values; split it`);
-    return [];
+    return this.#entriesLeft >= 0 ? items : [];
   }
 
   #lineOf(node: unknown): number {
