@@ -1,7 +1,7 @@
 /** `ringwatch top`: ranks hosts through a gateway's `/api/v1/top`, which also validates the flags. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { findMeasure, measureExpr, MEASURES, type Measure } from '@ringwatch/host-measures';
-import { EXIT, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
+import { EXIT, Failure, formatBytes, tableCell, type BrokerApi } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -23,6 +23,7 @@ const MEASURE_IDS = MEASURES.map(({ id }) => id);
 /** The window holds two samples that are a minute apart. */
 const RATE_WINDOW = '120s';
 const OVER_LIMIT = 422;
+const TIME_UNITS = Object.entries({ d: 86_400, h: 3_600, min: 60 });
 
 interface Flags extends GatewayFlags, Partial<Record<(typeof PARAMETERS)[number], string>> {
   readonly measure?: string;
@@ -32,6 +33,11 @@ interface Flags extends GatewayFlags, Partial<Record<(typeof PARAMETERS)[number]
 
 type TopResponse = GatewayResponses['topHosts'];
 type HttpResponse = Awaited<ReturnType<BrokerApi['get']>>;
+
+interface Ranking {
+  readonly response: TopResponse;
+  readonly unit: Measure['unit'];
+}
 
 export function addTopCommand(program: Command, { api }: CommandContext): void {
   const top = program
@@ -54,17 +60,18 @@ export function addTopCommand(program: Command, { api }: CommandContext): void {
     .option('--label <name=value>', 'only hosts with this label; repeatable', appendTo)
     .action(async (metric: string | undefined, _flags: unknown, command: Command) => {
       const flags = command.optsWithGlobals<Flags>();
-      const response = await rank(await gatewayOf(flags, api), metric, flags);
+      const { response, unit } = await rank(await gatewayOf(flags, api), metric, flags);
       for (const gap of response.missing)
         process.stderr.write(`warning: partial response: ${tableCell(gap)}\n`);
       for (const warning of response.warnings ?? []) process.stderr.write(`warning: ${tableCell(warning)}\n`);
       if (flags.json === true) process.stdout.write(`${JSON.stringify(response, undefined, 2)}\n`);
-      else if (response.hosts.length > 0) process.stdout.write(tableOf(response));
+      else if (response.hosts.length > 0)
+        process.stdout.write(tableOf(response, process.stdout.isTTY ? unit : 'number'));
     });
 }
 
 /** The argument names a measure only if no host has a metric with that name. */
-async function rank(gateway: BrokerApi, metric: string | undefined, flags: Flags): Promise<TopResponse> {
+async function rank(gateway: BrokerApi, metric: string | undefined, flags: Flags): Promise<Ranking> {
   if ([metric, flags.measure, flags.expr].filter((source) => source !== undefined).length !== 1)
     throw new Failure(
       'give either a metric, as in "ringwatch top load1", or --expr or --measure',
@@ -74,17 +81,19 @@ async function rank(gateway: BrokerApi, metric: string | undefined, flags: Flags
   if (chosen !== undefined) return rankByMeasure(gateway, chosen, flags);
   const response = rankingOf(await send(gateway, parametersOf(metric, flags)));
   const measure = findMeasure(metric);
-  return measure === undefined || response.total > 0 ? response : rankByMeasure(gateway, measure, flags);
+  if (measure === undefined || response.total > 0) return { response, unit: 'number' };
+  return rankByMeasure(gateway, measure, flags);
 }
 
 /** A query that exceeds a limit of the brokers is repeated in the form that reads fewer series. */
-async function rankByMeasure(gateway: BrokerApi, measure: Measure, flags: Flags): Promise<TopResponse> {
+async function rankByMeasure(gateway: BrokerApi, measure: Measure, flags: Flags): Promise<Ranking> {
   const query = (isLarge: boolean): Promise<HttpResponse> => {
     const expr = measureExpr(measure, { window: RATE_WINDOW, isLarge });
     return send(gateway, parametersOf(undefined, { function: 'avg', ...flags, expr }));
   };
-  const response = await query(false);
-  return rankingOf(response.status === OVER_LIMIT ? await query(true) : response);
+  const first = await query(false);
+  const response = rankingOf(first.status === OVER_LIMIT ? await query(true) : first);
+  return { response, unit: response.function === 'rate' ? 'number' : measure.unit };
 }
 
 function parametersOf(metric: string | undefined, flags: Flags): URLSearchParams {
@@ -105,12 +114,25 @@ function rankingOf({ status, body }: HttpResponse): TopResponse {
   throw new Failure(`the server returned status ${status} and no ranking; ${ADDRESS_REMEDY}`);
 }
 
-/** The table rounds fractions. `--json` has the exact values. */
-function tableOf(response: TopResponse): string {
-  const rounded = (value: number): number =>
-    Math.abs(value) < 10 ** SIGNIFICANT_DIGITS
-      ? Number(value.toPrecision(SIGNIFICANT_DIGITS))
-      : Math.round(value);
-  const rows = response.hosts.map(({ hostId, value }, i) => [`${i + 1}`, hostId, `${rounded(value)}`]);
+function tableOf(response: TopResponse, unit: Measure['unit']): string {
+  const rows = response.hosts.map(({ hostId, value }, i) => [`${i + 1}`, hostId, formatRanked(value, unit)]);
   return table([['rank', 'host', response.function], ...rows]);
+}
+
+/** The table rounds its values. `--json` has the exact ones. */
+export function formatRanked(value: number, unit: Measure['unit']): string {
+  switch (unit) {
+    case 'percent':
+      return `${(100 * value).toFixed(1)} %`;
+    case 'bytes-per-second':
+      return `${formatBytes(value)}/s`;
+    case 'seconds': {
+      const [name, seconds] = TIME_UNITS.find(([, each]) => value >= each) ?? ['s', 1];
+      return `${(value / seconds).toFixed(1)} ${name}`;
+    }
+    case 'number': {
+      const isLarge = Math.abs(value) >= 10 ** SIGNIFICANT_DIGITS;
+      return String(isLarge ? Math.round(value) : Number(value.toPrecision(SIGNIFICANT_DIGITS)));
+    }
+  }
 }
