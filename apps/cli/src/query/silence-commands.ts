@@ -118,7 +118,7 @@ async function describeMatches(gateway: BrokerApi, filter: LabelFilter): Promise
   const alerts = overview.groups.flatMap(({ rules }) => rules.flatMap((rule) => rule.alerts ?? []));
   const current = alerts.filter(({ state }) => state !== 'resolved');
   const matching = current.filter(({ labels }) => filter.matches(withHostLabel({ labels })));
-  const isForwarded = overview.alertmanagerUrl !== undefined || matching.some((alert) => alert.isForwarded);
+  const isForwarded = overview.hasAlertmanager === true || matching.some((alert) => alert.isForwarded);
   if (isForwarded)
     process.stderr.write('warning: Alertmanager still gets these alerts; add a silence there too\n');
   return `; it matches ${matching.length} of the ${current.length} current alerts`;

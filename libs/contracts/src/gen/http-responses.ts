@@ -2902,6 +2902,8 @@ export interface GatewayResponses {
     }>;
     /** The URL of Alertmanager's page */
     readonly alertmanagerUrl?: string;
+    /** Whether an Alertmanager gets the alerts, to which no silence applies */
+    readonly hasAlertmanager?: boolean;
     /** Whether the broker that evaluates rules has a receiver or an Alertmanager; absent if unknown */
     readonly hasReceivers?: boolean;
     /** Whether the caller has the right configure:alert-rules */

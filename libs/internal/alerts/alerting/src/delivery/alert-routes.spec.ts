@@ -31,3 +31,10 @@ test.each([
   );
   expect(routes.isUnrouted({ labels })).toBe(isUnrouted);
 });
+
+test('an Alertmanager is known even if its address is secret', () => {
+  const routes = routesTo({ kind: 'alertmanager' });
+  expect(routes.alertmanagerUrl).toBeUndefined();
+  expect(routes.hasAlertmanager).toBe(true);
+  expect(routesTo({ kind: 'heartbeat' }).hasAlertmanager).toBe(false);
+});

@@ -32,6 +32,10 @@ export class AlertRoutes {
     return url?.replace(/\/+$/, '');
   }
 
+  get hasAlertmanager(): boolean {
+    return this.#alertmanagers.length > 0;
+  }
+
   /** A heartbeat receiver gets no alerts. */
   get hasReceivers(): boolean {
     return this.options.notifier.receivers.some(({ kind }) => kind !== 'heartbeat');

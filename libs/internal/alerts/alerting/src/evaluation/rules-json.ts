@@ -16,7 +16,7 @@ export interface RulesJsonOptions {
   readonly clock: Clock;
   /** Lists only the rules with alerts or errors, and adds their resolved alerts and `isSilenced`. */
   readonly overview?: Pick<SilenceIndex, 'findSilenced'> | undefined;
-  /** Adds the routes of the alerts, `hasReceivers` and `alertmanagerUrl` to an overview. */
+  /** Adds the routes of the alerts, and the facts about the receivers, to an overview. */
   readonly routes?: AlertRoutes | undefined;
   readonly omitsAlerts?: boolean | undefined;
 }
@@ -158,8 +158,8 @@ function encodeGroups(listed: readonly Listed[], delivery: AlertRoutes | undefin
       return withArray(JSON.stringify(fields), 'rules', rules);
     });
   if (delivery === undefined) return `{"groups":[${texts.join(',')}]}`;
-  const { hasReceivers, alertmanagerUrl } = delivery;
-  return withArray(JSON.stringify({ hasReceivers, alertmanagerUrl }), 'groups', texts);
+  const { hasReceivers, hasAlertmanager, alertmanagerUrl } = delivery;
+  return withArray(JSON.stringify({ hasReceivers, hasAlertmanager, alertmanagerUrl }), 'groups', texts);
 }
 
 /** Adds an array of JSON texts to the JSON of an object that is not empty. */

@@ -68,6 +68,10 @@ export const overviewResponse = z.object({
     .array(z.looseObject({ name: z.string(), rules: z.array(rule) }))
     .meta({ description: "As in Prometheus' /api/v1/rules" }),
   alertmanagerUrl: z.string().optional().meta({ description: "The URL of Alertmanager's page" }),
+  hasAlertmanager: z
+    .boolean()
+    .optional()
+    .meta({ description: 'Whether an Alertmanager gets the alerts, to which no silence applies' }),
   hasReceivers: z.boolean().optional().meta({
     description:
       'Whether the broker that evaluates rules has a receiver or an Alertmanager; absent if unknown',

@@ -20,6 +20,7 @@ import { createRuleSelection, type Group } from './rule-selection.ts';
 interface Listing {
   readonly groups: Group[];
   readonly alertmanagerUrl?: string | undefined;
+  readonly hasAlertmanager?: boolean | undefined;
   readonly hasReceivers?: boolean | undefined;
   readonly warnings: readonly string[];
 }
