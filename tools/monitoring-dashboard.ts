@@ -56,7 +56,11 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     ],
     ['Partitions led', 'short', { [INSTANCE]: 'ringwatch_partitions_led{}' }],
     ['Elections', 'ops', { [INSTANCE]: rate('ringwatch_elections_total') }],
-    ['Replica lag in entries', 'short', { [INSTANCE]: 'ringwatch_replica_lag_entries{}' }],
+    [
+      'Replica lag in entries',
+      'short',
+      { '{{follower}}': 'max by (follower) (ringwatch_replica_lag_entries{})' },
+    ],
     ['CPU cores', 'short', { [INSTANCE]: rate('process_cpu_seconds_total') }],
     ['Resident memory', 'bytes', { [INSTANCE]: 'process_resident_memory_bytes{}' }],
   ],

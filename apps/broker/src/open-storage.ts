@@ -88,7 +88,7 @@ export async function openStorage(
   );
   publishLosses(opened.losses, metrics, sampling);
   publishBlocks(opened, metrics);
-  publishRaft({ raft, control: control.group, partitions }, metrics, sampling);
+  publishRaft({ raft, control, partitions }, metrics, sampling);
   service.readiness.watchProblem('moves', () => opened.reconciliation.problem());
   return Object.assign(opened, { storageMetrics });
 }

@@ -1,3 +1,4 @@
+import { ID_PREFIX_CHARS, memberNameOf, type ControlState } from '@ringwatch/cluster';
 import type { ReplicaSet } from '@ringwatch/cluster-node';
 import type { RaftThread, ThreadGroup, ThreadStats, ThreadStatus } from '@ringwatch/raft-node';
 import { NO_SYNCS } from '@ringwatch/raft-node/internal';
@@ -6,7 +7,7 @@ import { samplePeriodically, type SamplingContext } from './sample-periodically.
 
 export interface RaftParts {
   readonly raft: RaftThread;
-  readonly control: ThreadGroup;
+  readonly control: { readonly group: ThreadGroup; readonly state: ControlState };
   readonly partitions: Pick<ReplicaSet, 'count' | 'local'>;
 }
 
@@ -17,7 +18,7 @@ export function publishRaft(
   context: SamplingContext,
 ): void {
   let stats: Pick<ThreadStats, 'groups' | 'syncs'> = { groups: [], syncs: NO_SYNCS };
-  let lagEntries = 0;
+  let statuses: readonly ThreadStatus[] = [];
   let elections = 0;
   const led = (): readonly ThreadGroup[] =>
     Array.from(partitions.local.values(), ({ group }) => group).filter(({ isLeader }) => isLeader);
@@ -31,12 +32,13 @@ export function publishRaft(
   );
   gauge('ringwatch_partitions_led', 'Partitions that this broker leads', () => led().length);
   gauge('ringwatch_control_leader', 'Whether this broker leads the control group', () =>
-    Number(control.isLeader),
+    Number(control.group.isLeader),
   );
-  gauge(
+  metrics.gauges(
     'ringwatch_replica_lag_entries',
-    'Committed entries that the slowest replica lacks, in the partitions that this broker leads',
-    () => lagEntries,
+    'The most committed entries that a broker lacks, in the partitions that this broker leads',
+    ['follower'],
+    () => listLags(statuses, control.state),
   );
   gauge(
     'ringwatch_snapshots_failing',
@@ -52,11 +54,19 @@ export function publishRaft(
     // Adds the increases, so that the counter does not fall when a replica is dropped.
     for (const [id, group] of stats.groups)
       elections += Math.max(0, group.elections - (before.get(id)?.elections ?? 0));
-    const statuses = await Promise.all(led().map((group) => group.status()));
-    lagEntries = Math.max(0, ...statuses.flatMap(lagsOf));
+    statuses = await Promise.all(led().map((group) => group.status()));
   });
 }
 
-function lagsOf({ hardState, progress }: ThreadStatus): readonly number[] {
-  return progress.map(({ match }) => hardState.commit - match);
+/** Every member has a series, so that an election does not change the schema of the self-reports. */
+function* listLags(
+  statuses: readonly ThreadStatus[],
+  { members }: ControlState,
+): Generator<[labels: { follower: string }, entries: number]> {
+  for (const { id, nodeId } of members.values()) {
+    const lags = statuses.flatMap(({ hardState, progress }) =>
+      progress.filter((replica) => replica.id === nodeId).map(({ match }) => hardState.commit - match),
+    );
+    yield [{ follower: memberNameOf(members, id) ?? id.slice(0, ID_PREFIX_CHARS) }, Math.max(0, ...lags)];
+  }
 }

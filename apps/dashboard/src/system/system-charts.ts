@@ -105,7 +105,12 @@ function lag({ over }: Series): SystemChart[] {
       id: 'replica-lag',
       title: 'Replica lag in entries',
       unit: 'number',
-      queries: [perProcess(peak('replica_lag_entries'))],
+      queries: [
+        {
+          expr: `max by (follower) (${peak('replica_lag_entries')})`,
+          legend: ({ follower = '' }) => follower,
+        },
+      ],
     },
     {
       id: 'unflushed',

@@ -41,6 +41,7 @@ const SUBJECT_METRICS: ReadonlySet<string> = new Set([
   'ringwatch_notification_config_failing',
   'ringwatch_notification_receiver_failing',
   'ringwatch_partition_leaderless',
+  'ringwatch_replica_lag_entries',
   'ringwatch_rule_failing',
   'ringwatch_samples_refused_total',
   'ringwatch_sender_last_drop_timestamp_seconds',
