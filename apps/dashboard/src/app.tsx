@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useMemo } from 'preact/hooks';
 import { SystemBanner } from './alerts/system-banner.tsx';
 import { FleetView } from './fleet/fleet-view.tsx';
 import { HostView } from './host/host-view.tsx';
@@ -12,6 +12,7 @@ import { Header } from './shell/header.tsx';
 import { lazyPart, lazyView } from './shell/lazy-view.tsx';
 import { ShortcutsDialog } from './shell/shortcuts-dialog.tsx';
 import { shownName } from './shell/shown-name.ts';
+import { hasUnsavedInput } from './shell/unsaved-input.ts';
 
 const TopView = lazyView('Top', async () => (await import('./top/top-view.tsx')).TopView);
 const ExploreView = lazyView('Explore', async () => (await import('./explore/explore-view.tsx')).ExploreView);
@@ -39,6 +40,7 @@ const ConfigurationView = lazyView(
   async () => (await import('./configuration/configuration-view.tsx')).ConfigurationView,
 );
 const SignIn = lazyPart(async () => (await import('./shell/sign-in.tsx')).SignIn);
+const SignInDialog = lazyPart(async () => (await import('./shell/sign-in-dialog.tsx')).SignInDialog);
 
 /** The root component: the header, the connection banner and the current view. */
 export function App(): JSX.Element {
@@ -48,7 +50,8 @@ export function App(): JSX.Element {
   useEffect(() => void (document.title = title), [title]);
   // A failed or closed socket does not reveal whether the session expired, so check on each phase change.
   useEffect(refreshViewer, [phase]);
-  if (isSignedOut.value) return <SignIn />;
+  const keepsPage = useMemo(() => isSignedOut.value && hasUnsavedInput(), [isSignedOut.value]);
+  if (isSignedOut.value && !keepsPage) return <SignIn />;
   return (
     <div class="app" data-phase={quietSinceMs === undefined ? phase : 'reconnecting'}>
       <Header />
@@ -56,6 +59,7 @@ export function App(): JSX.Element {
       {here.page !== 'alerts' && <SystemBanner />}
       <View route={here} />
       <ShortcutsDialog />
+      {keepsPage && <SignInDialog />}
     </div>
   );
 }

@@ -19,6 +19,7 @@ import { FLEET_ORDERS, type FleetOrder } from './fleet/fleet-orders.ts';
 import { HOST_STATUSES, type HostStatus } from './fleet/host-status.ts';
 import { addHostParams, parseHostParams, type HostParams } from './host/host-params.ts';
 import { withBase, withoutBase } from './live/base-path.ts';
+import { formatViewOptions, parseViewOptions } from './shell/view-options.ts';
 import { addTopParams, parseTopParams, type TopParams } from './top/top-params.ts';
 
 export type { TimeSpan } from './chart/chart-params.ts';
@@ -184,6 +185,12 @@ const GROUPS_MAX = 2;
 
 /** Parses a URL into a route. Unknown paths lead to the fleet. */
 export function parseRoute(path: string, search: string): Route {
+  const view = parseView(path, search);
+  const options = parseViewOptions(new URLSearchParams(search));
+  return options === undefined ? view : { ...view, options };
+}
+
+function parseView(path: string, search: string): Route {
   if (path === CLUSTER_PATH) return CLUSTER;
   if (path === LOAD_PATH) return LOAD;
   if (path === CARDINALITY_PATH) return CARDINALITY;
@@ -259,7 +266,10 @@ export function parseRoute(path: string, search: string): Route {
 
 /** Formats a route as a URL for a link, including a reverse proxy's path prefix. Defaults are omitted. */
 export function formatRoute(route: Route): string {
-  return withBase(pathOf(route));
+  const path = pathOf(route);
+  const options = formatViewOptions(route.options);
+  if (options === '') return withBase(path);
+  return withBase(`${path}${path.includes('?') ? '&' : '?'}${options}`);
 }
 
 function pathOf(route: Route): string {

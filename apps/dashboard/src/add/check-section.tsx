@@ -1,7 +1,15 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { CheckedField } from '../format/checked-field.tsx';
 import type { Setup } from './add-api.ts';
-import { checkSnippet, checkUrlOf, type CheckFields } from './file-snippets.ts';
+import {
+  checkSnippet,
+  checkUrlOf,
+  refuseCheckUrl,
+  refuseStatuses,
+  refuseText,
+  type CheckFields,
+} from './file-snippets.ts';
 import { NewTargets } from './new-targets.tsx';
 import { Snippet } from './snippet.tsx';
 
@@ -9,27 +17,31 @@ const EXAMPLE_URL = 'https://example.com';
 
 export function CheckSection({ setup: { launcher } }: { readonly setup: Setup }): JSX.Element {
   const [given, setGiven] = useState<CheckFields>({ url: '', status: '', contains: '', caFile: '' });
-  const field = (name: keyof CheckFields, title: string, placeholder: string): JSX.Element => (
-    <label class="field">
-      {title}
-      <input
-        type="text"
-        spellcheck={false}
-        placeholder={placeholder}
-        value={given[name]}
-        onInput={(event) => setGiven({ ...given, [name]: event.currentTarget.value })}
-      />
-    </label>
-  );
   const url = checkUrlOf(given.url.trim() || EXAMPLE_URL);
   const isHttp = /^http/i.test(url);
   const hasTls = /^(?:https|tls):/i.test(url);
-  const text = checkSnippet({
+  const fields = {
     url,
     status: isHttp ? given.status : '',
     contains: isHttp ? given.contains : '',
     caFile: hasTls ? given.caFile : '',
-  });
+  };
+  const refusals = {
+    url: refuseCheckUrl(url),
+    status: refuseStatuses(fields.status),
+    contains: refuseText(fields.contains),
+    caFile: refuseText(fields.caFile),
+  };
+  const field = (name: keyof CheckFields, title: string, placeholder: string): JSX.Element => (
+    <CheckedField
+      title={title}
+      placeholder={placeholder}
+      text={given[name]}
+      refusal={refusals[name]}
+      onChange={(text) => setGiven({ ...given, [name]: text })}
+    />
+  );
+  const text = Object.values(refusals).some(Boolean) ? undefined : checkSnippet(fields);
   return (
     <>
       <section class="card">

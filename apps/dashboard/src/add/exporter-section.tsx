@@ -1,26 +1,26 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { CheckedField } from '../format/checked-field.tsx';
 import type { Setup } from './add-api.ts';
-import { EXAMPLE_TARGET, targetSnippet } from './file-snippets.ts';
+import { EXAMPLE_TARGET, refuseTargetAddress, refuseText, targetSnippet } from './file-snippets.ts';
 import { NewTargets } from './new-targets.tsx';
 import { Snippet } from './snippet.tsx';
 
 export function ExporterSection({ setup: { launcher } }: { readonly setup: Setup }): JSX.Element {
   const [given, setGiven] = useState({ address: '', job: '' });
-  const field = (name: keyof typeof given, title: string): JSX.Element => (
-    <label class="field">
-      {title}
-      <input
-        type="text"
-        spellcheck={false}
-        placeholder={EXAMPLE_TARGET[name]}
-        value={given[name]}
-        onInput={(event) => setGiven({ ...given, [name]: event.currentTarget.value })}
-      />
-    </label>
-  );
   const address = given.address.trim() || EXAMPLE_TARGET.address;
   const job = given.job.trim() || EXAMPLE_TARGET.job;
+  const refusals = { address: refuseTargetAddress(address), job: refuseText(job) };
+  const field = (name: keyof typeof given, title: string): JSX.Element => (
+    <CheckedField
+      title={title}
+      placeholder={EXAMPLE_TARGET[name]}
+      text={given[name]}
+      refusal={refusals[name]}
+      onChange={(text) => setGiven({ ...given, [name]: text })}
+    />
+  );
+  const text = Object.values(refusals).some(Boolean) ? undefined : targetSnippet(address, job);
   return (
     <>
       <section class="card">
@@ -41,7 +41,7 @@ export function ExporterSection({ setup: { launcher } }: { readonly setup: Setup
             restart.
           </p>
         )}
-        <Snippet title={launcher?.targetsFile ?? 'targets.yml'} text={targetSnippet(address, job)} />
+        <Snippet title={launcher?.targetsFile ?? 'targets.yml'} text={text} />
       </section>
       <NewTargets noun="target" />
     </>

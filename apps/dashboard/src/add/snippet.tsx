@@ -4,13 +4,15 @@ import { useRef, useState } from 'preact/hooks';
 export interface SnippetProps {
   /** The text's destination, such as a file or a shell. */
   readonly title: string;
-  readonly text: string;
+  /** Undefined while a field of its form is invalid. */
+  readonly text: string | undefined;
 }
 
 /** A text to paste elsewhere, with a button that copies it. */
 export function Snippet({ title, text }: SnippetProps): JSX.Element {
   const block = useRef<HTMLPreElement>(null);
   const [last, setLast] = useState({ text, status: '' });
+  if (text === undefined) return <p class="note note-warn">Correct the marked field to get the entry.</p>;
   const copy = async (): Promise<void> => {
     try {
       await navigator.clipboard.writeText(text);

@@ -1,5 +1,13 @@
 import { expect, test } from 'vitest';
-import { checkSnippet, checkUrlOf, receiverSnippet, targetSnippet } from './file-snippets.ts';
+import {
+  checkSnippet,
+  checkUrlOf,
+  receiverSnippet,
+  refuseCheckUrl,
+  refuseStatuses,
+  refuseTargetAddress,
+  targetSnippet,
+} from './file-snippets.ts';
 import { credentialsSnippet } from './sender-snippets.ts';
 import { subtractTargets } from './series-sources.ts';
 
@@ -40,6 +48,46 @@ test('a check has only the given options, and their texts stay texts', () => {
   expect(checkSnippet({ ...fields, status: '200, 401', contains: '"ok": #1', caFile: 'ca.pem ' })).toBe(
     '- checks: ["https://a"]\n  status: [200, 401]\n  contains: "\\"ok\\": #1"\n  ca_file: "ca.pem"\n',
   );
+});
+
+test.each([
+  ['200 to 299', ''],
+  ['2XX', ''],
+  ['401', '  status: 401\n'],
+  ['200-202, 401', '  status: [200, 201, 202, 401]\n'],
+])('the expected status %j is written as %j', (status, line) => {
+  expect(refuseStatuses(status)).toBeUndefined();
+  expect(checkSnippet({ url: 'a', status, contains: '', caFile: '' })).toBe(`- checks: [a]\n${line}`);
+});
+
+test.each(['ok', '99', '600', '299 to 200', '200 to'])('the expected status %j is refused', (status) => {
+  expect(refuseStatuses(status)).toContain('from 200 to 599');
+});
+
+test.each([
+  ['http://user:secret@db:9100/metrics', 'cannot hold a login'],
+  ['user:se/cret@db:9100', 'cannot hold a login'],
+  ['ftp://db:21', 'Enter one address'],
+  ['a:1, b:1', 'Enter one address'],
+  ['db:70000', 'Enter one address'],
+  ['/metrics', 'Enter one address'],
+])('the exporter %s is refused', (address, remedy) => {
+  expect(refuseTargetAddress(address)).toContain(remedy);
+});
+
+test.each([':9100', '[::1]:9100/a@b?c=d@e#f', 'https://db'])('the exporter %s is accepted', (address) => {
+  expect(refuseTargetAddress(address)).toBeUndefined();
+});
+
+test.each([
+  ['icmp://db', 'Enter one URL'],
+  ['https://a b', 'Enter one URL'],
+  ['tcp://db', 'Enter tcp://HOST:PORT'],
+  ['tls://db:465/mail', 'Enter tls://HOST:PORT'],
+  ['https://user:12/34@db', 'percent-encode'],
+  ['https://user:5%@db', '%25'],
+])('the check %s is refused', (url, remedy) => {
+  expect(refuseCheckUrl(url)).toContain(remedy);
 });
 
 test('a further receiver gets a free name and its own secret, and repeats no top-level key', () => {

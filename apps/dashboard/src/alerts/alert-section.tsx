@@ -1,6 +1,5 @@
 /** The alerts of one state, grouped by the name and the labels of their rule. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import type { Labels } from '../chart/prometheus-api.ts';
 import type { AlertsRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
@@ -9,6 +8,7 @@ import { AlertCard } from './alert-card.tsx';
 import { describeSource } from './alert-routing.tsx';
 import { SilenceButton } from './silence-dialog.tsx';
 import { usePages } from './use-pages.tsx';
+import { useViewText } from '../shell/use-view-option.ts';
 
 interface SectionProps {
   readonly title: string;
@@ -51,11 +51,11 @@ export function AlertSection({ title, alerts, route }: SectionProps): JSX.Elemen
 }
 
 function AlertGroup({ alerts, route, startsOpen }: GroupProps): JSX.Element {
-  const [chosen, setChosen] = useState<boolean>();
   const { shown, more } = usePages(alerts, FIRST_ALERTS, 'alerts');
-  const isOpen = chosen ?? startsOpen;
   const first = alerts[0] as ActiveAlert;
   const { rule, state, level, labels, inhibitedBy } = first;
+  const [chosen, setChosen] = useViewText(`open.${state}.${rule.name}.${rule.labels?.['severity'] ?? ''}`);
+  const isOpen = chosen === '' ? startsOpen : chosen === 'true';
   const withholding = withholdingOf(first);
   const isQuiet = state === 'resolved' || withholding === 'silenced';
   const cause =
@@ -64,7 +64,7 @@ function AlertGroup({ alerts, route, startsOpen }: GroupProps): JSX.Element {
     <li class={`card alert-group alert-edge ${state} level-${isQuiet ? 'info' : level}`}>
       <div class="alert-group-head">
         <h3>
-          <button type="button" aria-expanded={isOpen} onClick={() => setChosen(!isOpen)}>
+          <button type="button" aria-expanded={isOpen} onClick={() => setChosen(String(!isOpen), 'replace')}>
             {shownName(rule.name)} <span class="muted">{alerts.length}</span>
           </button>
         </h3>

@@ -58,6 +58,7 @@ export interface RuleGroup {
 export interface RuleListing {
   readonly groups: readonly RuleGroup[];
   readonly alertmanagerUrl?: string;
+  readonly hasAlertmanager?: boolean;
   /** Absent if it is unknown. */
   readonly hasReceivers?: boolean;
   readonly mayChangeRules?: boolean;

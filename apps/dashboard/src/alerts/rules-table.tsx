@@ -15,6 +15,7 @@ import { EditRuleButton } from './rule-dialogs.tsx';
 import { alertsOf, mergeRows, ownerOf, rowId, rowMatches, type RuleRow } from './rule-rows.ts';
 import { getRules, type RuleListing } from './rules-api.ts';
 import { usePages } from './use-pages.tsx';
+import { useViewFlag } from '../shell/use-view-option.ts';
 
 export interface RulesTableProps {
   /** The rules with alerts or errors. It is refreshed more often than the list of all rules. */
@@ -34,7 +35,7 @@ const HEALTH = {
 
 /** The rules that match the filter or have a matching alert. Rules with an error come first. */
 export function RulesTable({ overview, find }: RulesTableProps): JSX.Element {
-  const [isByCost, setByCost] = useState(false);
+  const [isByCost, setByCost] = useViewFlag('costliest');
   const [refreshMs, setRefreshMs] = useState(REFRESH_MS);
   const { value: mayChange } = mayChangeRules;
   const polled = usePolled(String(ruleChanges.value), getRules, refreshMs);

@@ -1,10 +1,13 @@
 /** The form for a new silence, and the buttons that open it. */
 import { signal } from '@preact/signals';
+import { secondsOf } from '@ringwatch/dashboards';
 import { createContext, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import type { Labels } from '../chart/prometheus-api.ts';
-import { Problem } from '../live/rest.ts';
+import { messageOf } from '../dashboards/use-action.tsx';
+import { CheckedField } from '../format/checked-field.tsx';
 import { viewer } from '../live/viewer.ts';
+import { useDiscardGuard } from '../shell/unsaved-input.ts';
 import { hostOf, toMatchers } from './active-alerts.ts';
 import { AlertmanagerLink } from './alert-routing.tsx';
 import { alerts, polledRules } from './alert-state.ts';
@@ -16,7 +19,7 @@ export const MaySilence = createContext(false);
 
 /** Matches all alerts of a host. */
 export const HOST_LABEL = '__host__';
-const DURATION = String.raw`(?=\d)(\d+w)?(\d+d)?(\d+h)?(\d+m)?(\d+s)?`;
+const DURATION_DAYS_MAX = 366;
 /** The labels that the open form started with. */
 const draft = signal<Labels | undefined>(undefined);
 let lastAuthor = '';
@@ -52,6 +55,8 @@ function discardDraft(): void {
 function SilenceForm({ labels }: { readonly labels: Labels }): JSX.Element {
   const [matchers, setMatchers] = useState(linkedMatchers.value ?? toMatchers(labels).join(',\n'));
   const dialog = useRef<HTMLDialogElement>(null);
+  useDiscardGuard(dialog);
+  const [duration, setDuration] = useState('2h');
   const [isSaving, setSaving] = useState(false);
   const [problem, setProblem] = useState<string>();
   useEffect(() => {
@@ -60,16 +65,14 @@ function SilenceForm({ labels }: { readonly labels: Labels }): JSX.Element {
   }, []);
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const { duration, ...fields } = Object.fromEntries(
-      new FormData(event.currentTarget as HTMLFormElement),
-    ) as Labels;
+    const fields = Object.fromEntries(new FormData(event.currentTarget as HTMLFormElement)) as Labels;
     lastAuthor = fields['author'] ?? '';
     setSaving(true);
     try {
-      await createSilence({ ...fields, end: `now+${duration}` });
+      await createSilence({ ...fields, end: `now+${secondsOf(duration.trim())}s` });
       dialog.current?.close();
     } catch (error) {
-      setProblem(error instanceof Problem ? error.detail : String(error));
+      setProblem(messageOf(error));
       setSaving(false);
     }
   };
@@ -98,10 +101,14 @@ function SilenceForm({ labels }: { readonly labels: Labels }): JSX.Element {
             />
           </label>
           <WholeHostButton hostId={hostOf(labels)} onChoose={setMatchers} />
-          <label class="field">
-            <span>Duration, such as 30m, 2h or 7d</span>
-            <input name="duration" required pattern={DURATION} defaultValue="2h" />
-          </label>
+          <div>
+            <CheckedField
+              title="Duration, such as 30m, 2h or 7d"
+              text={duration}
+              refusal={refuseDuration(duration)}
+              onChange={setDuration}
+            />
+          </div>
           {!viewer.value.client && (
             <label class="field">
               <span>Author</span>
@@ -131,10 +138,15 @@ function SilenceForm({ labels }: { readonly labels: Labels }): JSX.Element {
   );
 }
 
+function refuseDuration(text: string): string | undefined {
+  const seconds = secondsOf(text.trim()) ?? 0;
+  if (seconds > 0 && seconds <= DURATION_DAYS_MAX * 86_400) return undefined;
+  return `Duration must be from 1s to ${DURATION_DAYS_MAX}d.`;
+}
+
 function SilenceScope({ matchers }: { readonly matchers: string }): JSX.Element {
   const hasAlertmanager =
-    polledRules.value.value?.alertmanagerUrl !== undefined ||
-    alerts.value.some(({ isForwarded }) => isForwarded);
+    polledRules.value.value?.hasAlertmanager === true || alerts.value.some(({ isForwarded }) => isForwarded);
   if (!hasAlertmanager)
     return <p class="dialog-text muted">Receivers get no alert that matches all matchers.</p>;
   return (

@@ -1,6 +1,7 @@
 /** The URL parameters that all pages with charts share. */
 import { timeUnitFault } from '@ringwatch/metrics';
 import { presentSeconds } from '../live/server-clock.ts';
+import type { ViewOptions } from '../shell/view-options.ts';
 import { isRange, RANGE_FORM, secondsOfRange, type Range } from './ranges.ts';
 
 /** Unix seconds. */
@@ -24,6 +25,7 @@ export interface ChartsRoute {
   readonly tables: readonly string[];
   /** The id of the enlarged chart. */
   readonly enlarged?: string | undefined;
+  readonly options?: ViewOptions | undefined;
 }
 
 const TABLES_MAX = 100;

@@ -1,7 +1,6 @@
 /** The brokers page: the ring, each broker's share and load, and the moves. */
 import type { Cluster } from '@ringwatch/contracts';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { formatTime } from '../format/instant.ts';
 import { nowMs } from '../live/live-state.ts';
 import { useReports } from '../shell/use-reports.ts';
@@ -16,6 +15,7 @@ import { PartitionMatrix } from './partition-matrix.tsx';
 import { PartitionRing } from './partition-ring.tsx';
 import { COLOURS_MAX } from './ring-layout.ts';
 import { useCluster, type ClusterPoll } from './use-cluster.ts';
+import { useViewText } from '../shell/use-view-option.ts';
 import './cluster.css';
 
 /** The cluster is polled every second, so a response of this age is outdated. */
@@ -27,7 +27,7 @@ export function ClusterView(): JSX.Element {
   useReports();
   const answer = useCluster();
   const { cluster, limits } = answer;
-  const [selectedId, select] = useState('');
+  const [selectedId, select] = useViewText('broker');
   if (cluster === undefined) return <Waiting what="the brokers" />;
   const rows = brokerRows(cluster);
   const isAlone = rows.length === 1;

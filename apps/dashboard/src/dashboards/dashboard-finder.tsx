@@ -1,12 +1,12 @@
 /** The saved dashboards, with a search by words and tags. */
 import { rankTags, searchDashboards, type ListedDashboard } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { formatRoute, navigate, type DashboardsRoute } from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { shownText } from '../shell/shown-name.ts';
 import { TextField } from './editing/form.tsx';
 import { readRecentKeys } from './recent-dashboards.ts';
+import { useViewOption, useViewText } from '../shell/use-view-option.ts';
 
 /** A search for a less frequent tag brings up its button. */
 const TAGS_MAX = 16;
@@ -17,8 +17,8 @@ interface FinderProps {
 }
 
 export function DashboardFinder({ dashboards, route }: FinderProps): JSX.Element {
-  const [search, setSearch] = useState('');
-  const [tags, setTags] = useState<readonly string[]>([]);
+  const [search, setSearch] = useViewText('search');
+  const [tags, setTags] = useViewOption('tag');
   const found = searchDashboards(dashboards, { search, tags });
   const offered = [...new Set([...rankTags(found).slice(0, TAGS_MAX), ...tags])].filter(shownText);
   const isFiltered = search.trim() !== '' || tags.length > 0;
@@ -29,7 +29,11 @@ export function DashboardFinder({ dashboards, route }: FinderProps): JSX.Element
   return (
     <>
       <div class="toolbar">
-        <TextField title="Find by title or tag" value={search} onChange={setSearch} />
+        <TextField
+          title="Find by title or tag"
+          value={search}
+          onChange={(text) => setSearch(text, 'replace')}
+        />
         <div class="tag-filter" role="group" aria-label="Tags">
           {offered.toSorted().map((tag) => (
             <button
@@ -57,7 +61,7 @@ function Cards({ title: heading, dashboards, route }: FinderProps & { readonly t
       <h2>{heading}</h2>
       <ul class="dashboard-list" aria-label={heading}>
         {dashboards.map(({ key, title, tags }) => {
-          const to = { ...route, key };
+          const to = { ...route, key, options: undefined };
           const open = (): void => {
             navigate(to);
             scrollTo(0, 0);

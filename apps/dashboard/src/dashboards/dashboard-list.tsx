@@ -27,10 +27,14 @@ export function DashboardList({ route }: { readonly route: DashboardsRoute }): J
     <main class="page" aria-busy={loading}>
       <div class="page-head range-head">
         <h1>Dashboards</h1>
-        {value?.maySave && !value.stale && (
+        {value?.maySave && (
           <div class="toolbar">
-            <DialogButton title="Import">{() => <ImportForm listing={value} />}</DialogButton>
-            <DialogButton title="New dashboard">{() => <NewDashboard />}</DialogButton>
+            <DialogButton title="Import" hidesButton={Boolean(value.stale)}>
+              {() => <ImportForm listing={value} />}
+            </DialogButton>
+            <DialogButton title="New dashboard" hidesButton={Boolean(value.stale)}>
+              {() => <NewDashboard />}
+            </DialogButton>
           </div>
         )}
       </div>
@@ -54,11 +58,11 @@ function NewDashboard(): JSX.Element {
   const [title, setTitle] = useState('');
   const create = async (): Promise<void> => {
     const key = await createDashboard({ title: title.trim(), rows: [] });
-    storeDraft(key, await getDashboard(key));
+    storeDraft(key, await getDashboard(key).catch(() => undefined));
     openDashboard(key);
   };
   return (
-    <Form submit="Create" onSubmit={create}>
+    <Form submit="Create" titles={{ title: 'Title' }} onSubmit={create}>
       <TextField title="Title" required autofocus value={title} onChange={setTitle} />
     </Form>
   );

@@ -1,7 +1,8 @@
 /** The client for the gateway's saved dashboards. Every function throws a `Problem`. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { keyOfTitle, type Dashboard } from '@ringwatch/dashboards';
-import { getJson, Problem, request } from '../live/rest.ts';
+import { getJson, request } from '../live/rest.ts';
+import { deleteDocument, isConflict, writeDocument } from '../live/retried-write.ts';
 
 const PATH = '/api/v1/dashboards';
 const TIMEOUT_MS = 30_000;
@@ -17,10 +18,6 @@ export type SavedVersion = WithValue<
 
 function pathOf(key: string): string {
   return `${PATH}/${encodeURIComponent(key)}`;
-}
-
-export function isConflict(error: unknown): boolean {
-  return error instanceof Problem && error.status === 409;
 }
 
 /** During an outage of config-sync, the response is the gateway's copy. */
@@ -48,8 +45,13 @@ export async function getVersions(
 /** @param version the version that the edit is based on, or null to create the dashboard. */
 export async function saveDashboard(key: string, value: Dashboard, version: string | null): Promise<void> {
   const headers = { accept: 'application/json', 'content-type': 'application/json' };
-  const body = JSON.stringify({ value, version });
-  await request(pathOf(key), { method: 'PUT', headers, body, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  const path = pathOf(key);
+  const write = async (base: string | null): Promise<null> => {
+    const body = JSON.stringify({ value, version: base });
+    await request(path, { method: 'PUT', headers, body, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    return null;
+  };
+  await writeDocument({ path, value, version, write, read: () => getDashboard(key) });
 }
 
 /** Numbers the title if another dashboard has it. Returns the new key. */
@@ -68,5 +70,8 @@ export async function createDashboard(value: Dashboard): Promise<string> {
 
 export async function deleteDashboard(key: string, version: string): Promise<void> {
   const path = `${pathOf(key)}?version=${encodeURIComponent(version)}`;
-  await request(path, { method: 'DELETE', signal: AbortSignal.timeout(TIMEOUT_MS) });
+  await deleteDocument(
+    () => request(path, { method: 'DELETE', signal: AbortSignal.timeout(TIMEOUT_MS) }),
+    () => getDashboard(key),
+  );
 }

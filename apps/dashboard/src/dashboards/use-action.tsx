@@ -1,6 +1,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { toFormWords, type FieldTitles } from '../format/form-words.ts';
 import { Problem } from '../live/rest.ts';
 
 export interface Action {
@@ -34,14 +35,21 @@ export function useAction(): Action {
 
 export function messageOf(error: unknown): string {
   if (error instanceof Problem) return error.status === 0 ? `${error.title}.` : error.detail;
+  if ((error as Error).name === 'TimeoutError') return 'The gateway did not respond in time.';
   return error instanceof Fault ? error.detail : (error as Error).message;
 }
 
-export function ErrorNote({ error }: { readonly error: unknown }): JSX.Element | null {
+interface ErrorNoteProps {
+  readonly error: unknown;
+  /** The titles of the fields of the form that caused the error. */
+  readonly titles?: FieldTitles | undefined;
+}
+
+export function ErrorNote({ error, titles }: ErrorNoteProps): JSX.Element | null {
   if (error === undefined) return null;
   return (
     <p class="note note-error query-note" role="alert">
-      {messageOf(error)}
+      {titles ? toFormWords(messageOf(error), titles) : messageOf(error)}
     </p>
   );
 }

@@ -27,10 +27,18 @@ const PROBE_TIMEOUT_MS = 10_000;
 const CUMULATIVE_SUFFIX = /_(total|bucket|count|sum)$/;
 
 /** @throws {Problem} */
-export async function loadCatalogue({ start, end }: TimeSpan, signal: AbortSignal): Promise<Catalogue> {
-  const namesPath = `${PROMETHEUS_API}/label/__name__/values?start=${start}&end=${end}&limit=${METRICS_MAX}`;
+export function loadMetricNames(
+  { start, end }: TimeSpan,
+  signal: AbortSignal,
+): Promise<Listing<readonly string[]>> {
+  const path = `${PROMETHEUS_API}/label/__name__/values?start=${start}&end=${end}&limit=${METRICS_MAX}`;
+  return getJson(path, signal);
+}
+
+/** @throws {Problem} */
+export async function loadCatalogue(span: TimeSpan, signal: AbortSignal): Promise<Catalogue> {
   const [names, families] = await Promise.all([
-    getJson<Listing<readonly string[]>>(namesPath, signal),
+    loadMetricNames(span, signal),
     getJson<Listing<Families>>(`${PROMETHEUS_API}/metadata?limit=${METRICS_MAX}`, signal),
   ]);
   return {

@@ -25,7 +25,7 @@ export function QueryPicker({ choices, noun, isLoading, onPick }: QueryPickerPro
   };
   const count = `${found.length.toLocaleString('en')} of ${choices.length.toLocaleString('en')} ${noun}`;
   return (
-    <form class="dialog-fields query-picker" onSubmit={pickFirst}>
+    <form class="dialog-fields query-picker" role="search" onSubmit={pickFirst}>
       <label class="field">
         <span>Find</span>
         <input

@@ -28,6 +28,11 @@ export function firstFitting(context: Measure, texts: readonly string[], width: 
   );
 }
 
+/** Returns the width that `text` leaves free in a line. */
+export function widthBeside(context: Measure, text: string, width: number): number {
+  return width - widthOf(context, text);
+}
+
 function around(characters: readonly string[], kept: number): string {
   const ofEnd = Math.floor(kept / 2);
   const end = characters.slice(characters.length - ofEnd).join('');

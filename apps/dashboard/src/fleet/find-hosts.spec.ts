@@ -66,3 +66,12 @@ test('a search lists the metrics that its comparisons need', () => {
   const { metrics } = compileFind('web cpu>1 -Jobs<2 cpu<9', fleetMetric('load'));
   expect(metrics.flatMap(({ names }) => names)).toEqual(['cpu_seconds_total', 'Jobs']);
 });
+
+test.each([
+  ['memory>2GiB', 'Memory used cannot be compared with “2GiB”. Enter a word such as memory>90%.'],
+  ['web -network<50%', 'Network cannot be compared with “50%”. Enter a word such as network<20MiB/s.'],
+  ['cpu=50', 'To compare CPU busy, use <, <=, > or >=. With =, the word matches a label.'],
+  ['memory>50 role=5', undefined],
+])('%j has the hint %j', (find, hint) => {
+  expect(compileFind(find, fleetMetric('load')).hint).toBe(hint);
+});

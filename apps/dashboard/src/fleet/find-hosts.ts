@@ -8,6 +8,7 @@
  */
 import { compileGlob } from '@ringwatch/kernel';
 import { parseValue } from '../format/parse-value.ts';
+import { exampleOf, readValue } from '../format/typed-value.ts';
 import { FLEET_METRICS, fleetMetric, type FleetMetric } from './fleet-metrics.ts';
 import { valueOf, type FleetHost, type HostReadings } from './fleet-store.ts';
 
@@ -20,12 +21,15 @@ export interface HostSearch {
   readonly matchesValues: HostTest;
   /** The metrics that the comparisons read. */
   readonly metrics: readonly FleetMetric[];
+  /** Explains the first word that looks like a comparison, but is none. */
+  readonly hint: string | undefined;
 }
 
 interface Word {
   readonly test: HostTest;
   /** The metric that the word compares, if it is a comparison. */
   readonly metric?: FleetMetric;
+  readonly hint?: string | undefined;
 }
 
 const COMPARISON = /^([a-z_][\w.:-]*)([<>]=?)(.*)$/i;
@@ -48,6 +52,7 @@ export function compileFind(find: string, shown: FleetMetric): HostSearch {
     matchesIdentity: allOf(words.filter(({ metric }) => metric === undefined)),
     matchesValues: allOf(words.filter(({ metric }) => metric !== undefined)),
     metrics: [...new Set(words.flatMap(({ metric }) => metric ?? []))],
+    hint: words.find(({ hint }) => hint !== undefined)?.hint,
   };
 }
 
@@ -57,25 +62,31 @@ function compileSigned(signed: string, shown: FleetMetric): Word | undefined {
   const [, name, operator = '', limit] = COMPARISON.exec(text) ?? [];
   if (text === '' || limit === '') return undefined;
   const comparison = name === undefined ? undefined : compileComparison(name, operator, limit ?? '', shown);
-  const word = comparison ?? { test: compileIdentity(text.toLowerCase()) };
+  const word = { test: compileIdentity(text.toLowerCase()), hint: explainEquality(text), ...comparison };
   return sign === '' ? word : { ...word, test: (host) => !word.test(host) };
 }
 
-function compileComparison(
-  name: string,
-  operator: string,
-  text: string,
-  shown: FleetMetric,
-): Word | undefined {
+function compileComparison(name: string, operator: string, text: string, shown: FleetMetric): Partial<Word> {
   const builtIn = FLEET_METRICS.find(({ id }) => id === name.toLowerCase());
   const metric = name === 'value' ? shown : (builtIn ?? fleetMetric(name));
   const [limit, compare] = [parseValue(text, metric.unit), COMPARE[operator]];
-  if (limit === undefined || compare === undefined) return undefined;
+  // The unit of another metric is only a guess from its name.
+  const hasOtherUnit = FLEET_METRICS.includes(metric) && readValue(text, metric.unit).kind === 'refused';
+  if (limit === undefined || compare === undefined || hasOtherUnit) {
+    const example = `${name}${operator}${exampleOf(metric.unit).split(' ')[0]}`;
+    return { hint: `${metric.title} cannot be compared with “${text}”. Enter a word such as ${example}.` };
+  }
   const test: HostTest = (host) => {
     const value = valueOf(host, metric);
     return value !== undefined && compare(value, limit);
   };
   return { test, metric };
+}
+
+function explainEquality(word: string): string | undefined {
+  const name = /^(\w+)==?\d/.exec(word)?.[1]?.toLowerCase();
+  const metric = FLEET_METRICS.find(({ id }) => id === name);
+  return metric && `To compare ${metric.title}, use <, <=, > or >=. With =, the word matches a label.`;
 }
 
 function compileIdentity(word: string): HostTest {

@@ -4,7 +4,7 @@ import { shareOfScale, type Ends } from '../format/axis.ts';
 import { formatAge, formatValue } from '../format/units.ts';
 import { shownName } from '../shell/shown-name.ts';
 import type { Palette } from '../theme.ts';
-import { firstFitting, shortened } from './cell-text.ts';
+import { firstFitting, shortened, widthBeside } from './cell-text.ts';
 import { cellBox, type Box, type CellDetail } from './fleet-grid.ts';
 import type { FleetLayout } from './fleet-layout.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
@@ -44,6 +44,8 @@ export interface CellLook {
 const FONT = 'system-ui, sans-serif';
 /** A cell of this size has room for the host's name above its value. */
 const NAMED_CELL = { width: 54, height: 36 };
+/** A card's note that would be closer to its value gets a line of its own. */
+const NOTE_GAP = 8;
 const LINE_OFFSET = 10;
 const RADIUS_MAX = 8;
 const HATCH_STEP = 7;
@@ -233,13 +235,17 @@ function writeCard(
   const { fillStyle: ink } = context;
   if (offline) context.fillStyle = palette.bad;
   const texts = offline ? ['offline'] : valueTexts(picture, host);
-  context.fillText(firstFitting(context, texts, inner), x + pad, y + height - pad);
+  const text = firstFitting(context, texts, inner);
+  context.fillText(text, x + pad, y + height - pad);
   if (!large) return;
+  const free = widthBeside(context, text, inner);
   context.fillStyle = ink;
   const note = offline ? ageText(host, nowMs) : status === 'online' ? '' : status;
   context.font = `500 11px ${FONT}`;
-  context.textAlign = 'right';
-  context.fillText(note, x + width - pad, y + height - pad);
+  if (widthBeside(context, note, free) >= NOTE_GAP) {
+    context.textAlign = 'right';
+    context.fillText(note, x + width - pad, y + height - pad);
+  } else context.fillText(note, x + pad, y + height / 2);
 }
 
 /** Returns ever shorter forms of the value, because an ellipsis would hide its digits or its unit. */

@@ -17,6 +17,8 @@ import type { ImportedHosts, ImportedMachine } from './imported-hosts.ts';
 export interface FleetContext {
   /** When the page stopped receiving reports, in its wall time. Undefined while it is receiving. */
   readonly cutOffSinceMs: number | undefined;
+  /** The start of an outage of the brokers, in the page's wall time. */
+  readonly outageSinceMs?: number | undefined;
   /** When the page last received a frame, in its wall time. */
   readonly heardAtMs: number;
 }
@@ -128,11 +130,15 @@ export class FleetStore implements SubscriptionSink {
   }
 
   statusOf(host: FleetHost, nowMs: number): HostStatus {
-    const { cutOffSinceMs, heardAtMs } = this.context();
+    const { cutOffSinceMs, heardAtMs, outageSinceMs } = this.context();
     const intervalMs = host.intervalMs || UNSTATED_INTERVAL_MS;
     const heardUntilMs = cutOffSinceMs ?? Math.min(nowMs, heardAtMs + HEARING_SLACK_MS);
     const missed = (heardUntilMs - host.seenAtMs - ARRIVAL_SLACK_MS) / intervalMs;
     const status = host.importedStatus ?? statusAfter(missed);
+    if (outageSinceMs !== undefined && status !== 'online') {
+      const wasOffline = statusAfter((outageSinceMs - host.seenAtMs) / intervalMs) === 'offline';
+      return wasOffline ? 'offline' : 'unknown';
+    }
     const isOutdated = host.importedStatus !== undefined && this.#isImportedOutdated;
     return status !== 'offline' && (isOutdated || cutOffSinceMs !== undefined) ? 'unknown' : status;
   }

@@ -1,6 +1,6 @@
 /** The fleet as a table, for screen readers, sorting and copying. */
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { findMeasure } from '@ringwatch/host-measures';
 import { AlertBadge } from '../alerts/alert-marks.tsx';
 import { shareOfScale, type Ends } from '../format/axis.ts';
@@ -41,13 +41,11 @@ export function FleetTable({ hosts, route, change, ...colouring }: FleetTablePro
     return isSortedByValue ? 'value' : (findMeasure(metric.id)?.id ?? 'value');
   };
   const body = useRef<HTMLTableSectionElement>(null);
-  const [reversed, setReversed] = useState<FleetOrder>();
-  const isReversed = reversed === order;
+  const isReversed = route.options?.['reverse']?.[0] === order;
   const direction = (FLEET_ORDERS[order] === 'ascending') === isReversed ? 'descending' : 'ascending';
   const sorted = orderHosts(hosts, order, (host) => store.statusOf(host, store.time.nowMs.value), isReversed);
   const sortBy = (of: FleetOrder): void => {
-    setReversed(of === order && !isReversed ? of : undefined);
-    change({ sort: of });
+    change({ sort: of, options: { ...route.options, reverse: of === order && !isReversed ? [of] : [] } });
   };
   const pages = Math.max(1, Math.ceil(sorted.length / PAGE_ROWS));
   const shown = Math.min(route.tablePage, pages) - 1;

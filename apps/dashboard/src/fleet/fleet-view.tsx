@@ -1,6 +1,6 @@
 /** The fleet page: an overview of all hosts. */
 import type { JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import { LARGE_HOSTS } from '@ringwatch/dashboards';
 import { isCutOff } from '@ringwatch/live-client';
 import { checkAlerts } from '../alerts/alert-state.ts';
@@ -19,8 +19,7 @@ import { compileFind } from './find-hosts.ts';
 import { FleetCounts } from './fleet-counts.tsx';
 import { FLEET_METRICS, fleetMetric, type FleetMetric } from './fleet-metrics.ts';
 import { FleetMap } from './fleet-map.tsx';
-import { FleetOverview } from './fleet-overview.tsx';
-import { isImported, type FleetHost } from './fleet-store.ts';
+import { isImported, valueOf, type FleetHost } from './fleet-store.ts';
 import { FleetToolbar } from './fleet-toolbar.tsx';
 import { HeatLegend } from './heat-legend.tsx';
 import { NoHistory, PastBar } from './past-bar.tsx';
@@ -29,8 +28,10 @@ import { TREND_SECONDS, TrendCharts } from './trend-charts.tsx';
 import { useFleet } from './use-fleet.ts';
 import { useRetiredHosts } from './use-retired-hosts.ts';
 import { onlyWithMetric, useShownHosts } from './use-shown-hosts.ts';
+import { useViewFlag } from '../shell/use-view-option.ts';
 
 const CheckAlerts = lazyPart(async () => (await import('../alerts/check-alerts.tsx')).CheckAlerts);
+const FleetOverview = lazyPart(async () => (await import('./fleet-overview.tsx')).FleetOverview);
 const FleetTable = lazyPart(async () => (await import('./fleet-table.tsx')).FleetTable);
 const MeasureCharts = lazyPart(async () => (await import('./measure-charts.tsx')).MeasureCharts);
 const SampleFleet = lazyPart(async () => (await import('../samples/sample-hosts.tsx')).SampleFleet);
@@ -48,7 +49,7 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
   const columns = FLEET_METRICS.filter(({ id }) => route.view === 'table' || id === route.sort);
   const { store, version, past, imported } = useFleet(metric, [...search.metrics, ...columns], frozen?.end);
   const retired = useRetiredHosts(store, frozen?.end);
-  const [showsRetired, setShowsRetired] = useState(false);
+  const [showsRetired, setShowsRetired] = useViewFlag('retired');
   const hidden = showsRetired ? undefined : retired;
   const { root, named, statuses, lacking } = useShownHosts(store, route, search, hidden);
   const given = useMemo(() => parseThresholds(route.thresholds, store.metric), [route.thresholds, store]);
@@ -102,6 +103,11 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
       <FleetToolbar route={route} metric={metric} hosts={all} change={change} />
       <RefusedTime />
       {given === 'invalid' && <InvalidThresholds />}
+      {search.hint !== undefined && (
+        <p class="note note-warn" role="status">
+          {search.hint}
+        </p>
+      )}
       {frozen && <PastBar frozen={frozen} />}
       {!frozen && checkAlerts.value.length > 0 && <CheckAlerts alerts={checkAlerts.value} />}
       <PastNote past={past} />
@@ -110,8 +116,8 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
       )}
       {route.view === 'map' && !few && <CriticalHosts {...{ store, hosts, thresholds, frozen }} />}
       {frozen && all.length === 0 && <NoHistory past={past} />}
-      {all.length > (hidden?.size ?? 0) && hosts.length === 0 && !imported.loading && (
-        <NoneFound route={route} metric={store.metric} />
+      {all.length > (hidden?.size ?? 0) && hosts.length === 0 && !imported.loading && !search.hint && (
+        <NoneFound route={route} metric={store.metric} absent={findAbsent(search.metrics, all)} />
       )}
       {route.view === 'map' && hosts.length > 0 && (
         <div class={few || route.groups.length > 1 ? 'fleet-body' : 'fleet-body beside'}>
@@ -171,7 +177,19 @@ function InvalidThresholds(): JSX.Element {
   );
 }
 
-function NoneFound({ route, metric }: { route: FleetRoute; metric: FleetMetric }): JSX.Element {
+/** Returns a compared metric that no host has, which may be a misspelt measure. */
+function findAbsent(metrics: readonly FleetMetric[], hosts: readonly FleetHost[]): FleetMetric | undefined {
+  const custom = metrics.filter((metric) => !FLEET_METRICS.includes(metric));
+  return custom.find((metric) => hosts.every((host) => valueOf(host, metric) === undefined));
+}
+
+interface NoneFoundProps {
+  readonly route: FleetRoute;
+  readonly metric: FleetMetric;
+  readonly absent: FleetMetric | undefined;
+}
+
+function NoneFound({ route, metric, absent }: NoneFoundProps): JSX.Element {
   const { find, status } = route;
   const conditions = [
     status !== undefined && `is ${status}`,
@@ -181,6 +199,8 @@ function NoneFound({ route, metric }: { route: FleetRoute; metric: FleetMetric }
   return (
     <p class="muted none-found" role="status">
       No host {conditions.join(' and ')}.
+      {absent &&
+        ` No host has ${absent.title}. The measures are ${FLEET_METRICS.map(({ id }) => id).join(', ')}.`}
     </p>
   );
 }

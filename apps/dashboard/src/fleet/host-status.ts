@@ -5,7 +5,7 @@ export const HOST_STATUSES = ['offline', 'late', 'unknown', 'online'] as const;
 
 /**
  * A host's status by missed intervals, using the same rule as the brokers. It is `unknown` while the page is
- * disconnected, because a lost connection says nothing about the hosts.
+ * disconnected or the brokers have an outage, because neither says anything about the hosts.
  */
 export type HostStatus = (typeof HOST_STATUSES)[number];
 

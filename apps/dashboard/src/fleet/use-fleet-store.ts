@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { isCutOff, type ConnectionState } from '@ringwatch/live-client';
 import type { Polled } from '../chart/use-polled.ts';
-import { live, nowMs } from '../live/live-state.ts';
+import { brokerOutage, live, nowMs } from '../live/live-state.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import { FleetStore, type FleetContext } from './fleet-store.ts';
 import type { ImportedHosts } from './imported-hosts.ts';
@@ -58,5 +58,6 @@ export function useFleetStore(
 }
 
 function contextOf(state: ConnectionState, heardAtMs: number): FleetContext {
-  return { heardAtMs, cutOffSinceMs: isCutOff(state) ? (state.dataAtMs ?? 0) : undefined };
+  const cutOffSinceMs = isCutOff(state) ? (state.dataAtMs ?? 0) : undefined;
+  return { heardAtMs, cutOffSinceMs, outageSinceMs: brokerOutage.value?.sinceMs };
 }

@@ -56,7 +56,7 @@ export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostCh
   );
   const metrics = useHostMetrics(route, hasSamples ? 'both' : 'reports');
   const agent = useMemo(() => agentSource(route.hostId, panels.keys, window), [panels, window]);
-  const health = useHealth(route, [agent, exporterSource(metrics.byName, metrics.window)]);
+  const health = useHealth(route, [agent, exporterSource(metrics.byName, metrics.window)], live.newest);
   const programs = { route, series: panels.programs, reader, span: span() };
   const topConsumer = ({ topic }: Panel): JSX.Element | undefined => {
     const resource = topic && panels.programs.length > 0 ? RESOURCE_OF_TOPIC[topic] : undefined;
@@ -81,7 +81,7 @@ export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostCh
       <HostHeader route={route} window={live} stepSeconds={reader.window.stepSeconds} span={span} />
       <RefusedTime />
       {route.chart && past.state !== 'loading' && <LinkedChart topic={route.chart} />}
-      <FaultList route={route} faults={health.faults} />
+      <FaultList route={route} health={health} />
       <HostAlerts hostId={route.hostId} />
       {hasSamples && <HostServices route={route} />}
       <ClockNote window={live} />

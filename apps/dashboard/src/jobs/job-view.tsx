@@ -93,11 +93,11 @@ function SaveForm({
   const [title, setTitle] = useState(dashboard.title);
   const save = async (): Promise<void> => {
     const key = await createDashboard({ ...dashboard, title: title.trim() });
-    storeDraft(key, await getDashboard(key));
+    storeDraft(key, await getDashboard(key).catch(() => undefined));
     navigate({ ...route, key, job: undefined });
   };
   return (
-    <Form submit="Save" onSubmit={save}>
+    <Form submit="Save" titles={{ title: 'Title' }} onSubmit={save}>
       <p class="muted">
         This view is generated from the job's metrics. A saved copy is an ordinary dashboard, which gets no
         panels for metrics that appear later.

@@ -1,9 +1,10 @@
 /** The page's global state: its connection, viewing mode and clock. */
-import { signal } from '@preact/signals';
+import { effect, signal } from '@preact/signals';
 import { nextViewing, type Viewing, type ViewingEvent } from '@ringwatch/live';
 import { LiveClient, type TransportChoice } from '@ringwatch/live-client';
 import { readChoice, storeChoice } from '../stored-choice.ts';
 import { withBase } from './base-path.ts';
+import { OutageTracker, type BrokerOutage } from './broker-outage.ts';
 import { PageFeed } from './page-feed.ts';
 import { presentSeconds } from './server-clock.ts';
 
@@ -49,6 +50,11 @@ export function serverNowMs(): number {
   return presentSeconds() * 1_000;
 }
 
+/** Whether the brokers are failing over. Undefined while the page asks them, because reports have stopped. */
+export const hasFailover = signal<boolean | undefined>(false);
+
+export const brokerOutage = signal<BrokerOutage | undefined>(undefined);
+
 const NOW_EVERY_MS = 1_000;
 
 /** Opens the connection and starts the page's clock. Called once at the start. */
@@ -56,5 +62,9 @@ export function startLive(): void {
   live.setHidden(document.hidden);
   document.addEventListener('visibilitychange', () => live.setHidden(document.hidden));
   client.connect();
+  const outages = new OutageTracker();
+  effect(() => {
+    brokerOutage.value = outages.observe(live.state.value.source, hasFailover.value === true, nowMs.value);
+  });
   setInterval(() => void (nowMs.value = Date.now()), NOW_EVERY_MS);
 }

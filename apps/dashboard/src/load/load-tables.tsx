@@ -6,6 +6,7 @@ import { formatValue } from '../format/units.ts';
 import { formatRoute, hostRoute, navigate, type Route } from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { charactersOf, shownName, shownText } from '../shell/shown-name.ts';
+import { useViewFlag } from '../shell/use-view-option.ts';
 
 export type Ranking = GatewayResponses['getLoad'];
 
@@ -118,7 +119,7 @@ interface SectionProps {
 }
 
 function Section({ subject, columns, rows }: SectionProps): JSX.Element {
-  const [showsAll, setShowsAll] = useState(false);
+  const [showsAll, setShowsAll] = useViewFlag(`all.${subject}`);
   const title = `Heaviest ${subject}`;
   return (
     <section class={`load-${subject}`} aria-label={title}>

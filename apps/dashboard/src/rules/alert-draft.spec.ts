@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { conditionOf, defaultOperator } from './alert-draft.ts';
+import { conditionOf, defaultOperator, refuseDuration, withMeasure, withQuery } from './alert-draft.ts';
+import { ALERT_MEASURES } from './measure-rule.ts';
 
 const DRAFT = {
   name: 'A',
@@ -34,4 +35,26 @@ test.each([
   { duration: '1m1h' },
 ])('a draft with %j has no condition', (fields) => {
   expect(conditionOf({ ...DRAFT, ...fields })).toBeUndefined();
+});
+
+test.each([
+  ['<', '10%', 'memory', { operator: '<', threshold: '10%' }],
+  ['<', '', 'memory', { operator: '<' }],
+  ['>', '90%', 'memory-available', { operator: '>', threshold: '' }],
+  ['>', '', 'memory-available', { operator: '<' }],
+])('CPU %s %j with the measure %s becomes %j', (operator, threshold, id, expected) => {
+  const choice = { measure: ALERT_MEASURES[0], hosts: { kind: 'all' } } as const;
+  const next = ALERT_MEASURES.find((measure) => measure.id === id)!;
+  expect(withMeasure({ ...DRAFT, operator, threshold }, choice, next)).toMatchObject(expected);
+});
+
+test('a new query keeps a chosen condition', () => {
+  expect(withQuery({ ...DRAFT, operator: '<', threshold: '' }, 'b').operator).toBe('<');
+  expect(withQuery({ ...DRAFT, threshold: '' }, 'b < 1').operator).toBe('');
+});
+
+test('a duration above the limit is refused with the name and the unit of its field', () => {
+  expect(refuseDuration('30d')).toBeUndefined();
+  expect(refuseDuration('999w')).toBe('For is 999w, and the limit is 30 days. Enter at most 30d.');
+  expect(conditionOf({ ...DRAFT, duration: '999w' })).toBeUndefined();
 });

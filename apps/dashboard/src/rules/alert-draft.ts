@@ -1,6 +1,6 @@
 /** The fields of a rule's form, and the condition that they state. */
 import { parser } from '@prometheus-io/lezer-promql';
-import { measureQuery, type MeasureChoice } from './measure-rule.ts';
+import { measureQuery, type AlertMeasure, type MeasureChoice } from './measure-rule.ts';
 import { readThreshold, type ThresholdFields } from './threshold.ts';
 
 export interface Pair {
@@ -46,6 +46,7 @@ export const RELATIONS: ReadonlyMap<string, string> = new Map([
 const DURATION = /^(?:0|(?=\d)(\d+w)?(\d+d)?(\d+h)?(\d+m(?:in)?)?(\d+s)?(\d+ms)?)$/;
 /** The units of the pattern's groups. */
 const UNITS_MS = Object.entries({ w: 604_800_000, d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 });
+const FOR_DAYS_MAX = 30;
 const COMPARISONS = ['Eql', 'Neq', 'Gte', 'Gtr', 'Lte', 'Lss'];
 /** The operators that bind no more tightly than a comparison. */
 const LOOSE_OPERATORS = [...COMPARISONS, 'And', 'Unless', 'Or'];
@@ -54,6 +55,36 @@ const THRESHOLD = /^\s*([<>]=?|[!=]=)\s*(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)
 
 export function withChoice(choice: MeasureChoice): Pick<AlertDraft, 'choice' | 'query'> {
   return { choice, query: measureQuery(choice) };
+}
+
+/** The condition follows the measure only while the user has chosen neither a condition nor a threshold. */
+export function withMeasure(
+  draft: AlertDraft,
+  choice: MeasureChoice,
+  next: AlertMeasure,
+): Partial<AlertDraft> {
+  const { measure, hosts } = choice;
+  const isUntouched = draft.threshold === '' && draft.operator === (measure.operator ?? '>');
+  return {
+    ...withChoice({ measure: next, hosts }),
+    operator: isUntouched ? (next.operator ?? '>') : draft.operator,
+    threshold: next.unit === measure.unit ? draft.threshold : '',
+  };
+}
+
+/** As {@link withMeasure}, for a query, which may have its own comparison. */
+export function withQuery(draft: AlertDraft, query: string): Pick<AlertDraft, 'query' | 'operator'> {
+  const isUntouched = draft.threshold === '' && draft.operator === defaultOperator(draft.query);
+  return { query, operator: isUntouched ? defaultOperator(query) : draft.operator };
+}
+
+/** Explains why the field For is not accepted. An empty field is left to the browser. */
+export function refuseDuration(text: string): string | undefined {
+  if (text === '') return undefined;
+  const durationMs = parseDurationMs(text);
+  if (durationMs === undefined) return `"${text}" is not a duration. Enter one such as 0s, 5m or 1h30m.`;
+  if (durationMs <= FOR_DAYS_MAX * 86_400_000) return undefined;
+  return `For is ${text.trim()}, and the limit is ${FOR_DAYS_MAX} days. Enter at most ${FOR_DAYS_MAX}d.`;
 }
 
 /** A query that already filters its series needs no threshold. */
@@ -76,7 +107,7 @@ export function splitThreshold(expression: string): Comparison {
 export function conditionOf(draft: AlertDraft): AlertCondition | undefined {
   const query = draft.query.trim();
   const forMs = parseDurationMs(draft.duration);
-  if (forMs === undefined || query === '') return undefined;
+  if (forMs === undefined || refuseDuration(draft.duration) || query === '') return undefined;
   if (draft.operator === '') return { expression: query, forMs };
   const { value } = readThreshold(draft);
   if (value === undefined) return undefined;

@@ -7,7 +7,7 @@ import { QueryField } from '../explore/query-field.tsx';
 import { CheckedField } from '../format/checked-field.tsx';
 import { inferUnit } from '../format/query-unit.ts';
 import { exampleOf } from '../format/typed-value.ts';
-import { parseDurationMs, type AlertDraft, type Pair } from './alert-draft.ts';
+import { refuseDuration, type AlertDraft, type Pair } from './alert-draft.ts';
 import { valueTemplate } from './automatic-summary.ts';
 import { CurrentValue } from './current-value.tsx';
 import { readThreshold } from './threshold.ts';
@@ -29,6 +29,14 @@ const SEVERITIES = [
   ['warning', 'Warning'],
   ['critical', 'Critical'],
 ] as const;
+
+export const FIELD_TITLES = {
+  name: 'Name',
+  expression: 'Query',
+  summary: 'Summary',
+  labels: 'Labels',
+  annotations: 'Annotations',
+};
 
 export interface AlertFieldsProps {
   readonly draft: AlertDraft;
@@ -65,7 +73,6 @@ export function RuleQueryField({ draft, onEdit }: AlertFieldsProps): JSX.Element
 export function ConditionFields({ draft, onEdit }: AlertFieldsProps): JSX.Element {
   const { operator, duration, choice } = draft;
   const threshold = readThreshold(draft);
-  const isDuration = duration === '' || parseDurationMs(duration) !== undefined;
   return (
     <>
       <div class="alert-condition">
@@ -89,9 +96,7 @@ export function ConditionFields({ draft, onEdit }: AlertFieldsProps): JSX.Elemen
           title="For"
           required
           text={duration}
-          refusal={
-            isDuration ? undefined : `"${duration}" is not a duration. Enter one such as 0s, 5m or 1h30m.`
-          }
+          refusal={refuseDuration(duration)}
           onChange={(text) => onEdit({ duration: text })}
         />
         <ChoiceField
@@ -159,13 +164,18 @@ interface PairListProps {
 function PairList({ noun, example, pairs, onChange }: PairListProps): JSX.Element {
   return (
     <ListField noun={noun} items={pairs} fresh={{ name: '', value: '' }} onChange={onChange}>
-      {({ name, value }, change) => (
+      {({ name, value }, change, index) => (
         <>
-          <TextField
+          <CheckedField
             title="Key"
             required
             placeholder={example}
-            value={name}
+            text={name}
+            refusal={
+              name !== '' && pairs.findIndex((pair) => pair.name === name) < index
+                ? `Another ${noun} has the key "${name}". Remove one of them.`
+                : undefined
+            }
             onChange={(text) => change({ name: text })}
           />
           <TextField

@@ -3,22 +3,25 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { NoReceiversNote } from '../alerts/alert-routing.tsx';
 import { ChoiceField } from '../chart/choice-field.tsx';
+import { messageOf } from '../dashboards/use-action.tsx';
 import { queryName } from '../explore/run-queries.ts';
-import { Problem } from '../live/rest.ts';
+import { toFormWords } from '../format/form-words.ts';
+import { isConflict } from '../live/retried-write.ts';
 import { viewer } from '../live/viewer.ts';
 import { ALERTS, type ExploreRoute, type TimeSpan } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { ViewLink } from '../shell/view-link.tsx';
-import { conditionOf, defaultOperator, withChoice, type AlertDraft } from './alert-draft.ts';
+import { conditionOf, defaultOperator, withChoice, withQuery, type AlertDraft } from './alert-draft.ts';
 import {
   ConditionFields,
+  FIELD_TITLES,
   LabelFields,
   RuleQueryField,
   SummaryField,
   type AlertFieldsProps,
 } from './alert-fields.tsx';
 import { AlertPreview, IncompleteNote, usePreview } from './alert-preview.tsx';
-import { CONFLICT, createRule } from './alert-rules-api.ts';
+import { createRule } from './alert-rules-api.ts';
 import { MeasureFields } from './measure-fields.tsx';
 import { ALERT_MEASURES } from './measure-rule.ts';
 import { useQuerySubject } from './query-subject.ts';
@@ -66,9 +69,8 @@ export function AlertForm({ queries, unit, title, span: firstSpan, close }: Aler
     }
   };
   const onEdit = (fields: Partial<AlertDraft>): void => setDraft((last) => ({ ...last, ...fields }));
-  // A typed query may have its own comparison.
   const onEditQuery = (fields: Partial<AlertDraft>): void =>
-    onEdit({ ...fields, ...(draft.threshold === '' && { operator: defaultOperator(fields.query ?? '') }) });
+    onEdit({ ...fields, ...withQuery(draft, fields.query ?? '') });
   if (phase === 'saved') return <Saved name={name} close={close} />;
   return (
     <form class="dialog-fields alert-form" onSubmit={(event) => void save(event)}>
@@ -93,7 +95,7 @@ export function AlertForm({ queries, unit, title, span: firstSpan, close }: Aler
           title="Query"
           value={draft.query}
           choices={queries.map((query, i) => [query, `${queryName(i)}: ${query}`])}
-          onChoose={(query) => onEdit({ query, operator: defaultOperator(query) })}
+          onChoose={(query) => onEdit(withQuery(draft, query))}
         />
       )}
       {queries.length > 0 && (
@@ -179,9 +181,8 @@ function SubjectSwitch({ draft, onEdit }: AlertFieldsProps): JSX.Element {
 }
 
 function describeFailure(failure: unknown, name: string): string {
-  if (!(failure instanceof Problem)) return String(failure);
-  if (failure.status === CONFLICT) return `A rule named ${name} already exists. Choose another name.`;
-  return failure.status === 0 ? `${failure.title}.` : failure.detail;
+  if (isConflict(failure)) return `A rule named ${name} already exists. Choose another name.`;
+  return toFormWords(messageOf(failure), FIELD_TITLES);
 }
 
 /** The message takes the focus, because it replaces the form. */

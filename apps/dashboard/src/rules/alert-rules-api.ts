@@ -2,7 +2,8 @@
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { freeRuleKey, isSameName } from '@ringwatch/kernel/text';
 import { recordRuleChange } from '../alerts/alert-state.ts';
-import { getJson, Problem, request } from '../live/rest.ts';
+import { getJson, request } from '../live/rest.ts';
+import { deleteDocument, writeDocument } from '../live/retried-write.ts';
 import { untilPresent } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import type { AlertCondition } from './alert-draft.ts';
@@ -15,8 +16,6 @@ export type SavedRule = Omit<GatewayResponses['getAlertRule'], 'value'> & { read
 
 const PATH = '/api/v1/alert-rules';
 const TIMEOUT_MS = 15_000;
-const KEY = /^[A-Za-z0-9][\w.-]{0,127}$/;
-export const CONFLICT = 409;
 
 export function previewAlert(rule: PreviewedRule, span: TimeSpan, signal: AbortSignal): Promise<Preview> {
   return send('POST', '/api/v1/alerts/preview', { ...rule, ...untilPresent(span) }, signal);
@@ -33,19 +32,23 @@ export function getRule(key: string, signal = AbortSignal.timeout(TIMEOUT_MS)): 
 
 /** The status is 409 if a rule has this name. */
 export async function createRule(name: string, value: RuleDocument): Promise<void> {
-  const body = KEY.test(name)
-    ? { key: name, value }
-    : { key: await findKey(name), value: { ...value, name } };
-  await send('POST', PATH, body);
+  const key = await findKey(name);
+  const named = key === name ? value : { ...value, name };
+  const write = async (version: string | null): Promise<string | null> => {
+    if (version !== null) return putRule(key, named, version);
+    await send('POST', PATH, { key, value: named });
+    return null;
+  };
+  await writeDocument({ path: pathOf(key), value: named, version: null, write, read: () => getRule(key) });
   recordRuleChange();
 }
 
+/** Returns the key of the rule with this name, or else an unused key. */
 async function findKey(name: string): Promise<string> {
   const { rules } = await getJson<GatewayResponses['listAlertRules']>(PATH, AbortSignal.timeout(TIMEOUT_MS));
-  if (rules.some((rule) => isSameName(rule.name, name)))
-    throw new Problem(CONFLICT, 'Conflict', `a rule named ${name} already exists`, undefined);
+  const namesake = rules.find((rule) => isSameName(rule.name, name));
   const keys = new Set(rules.map(({ key }) => key));
-  return freeRuleKey(name, (key) => keys.has(key));
+  return namesake?.key ?? freeRuleKey(name, (key) => keys.has(key));
 }
 
 /** Returns the new version. The status is 409 unless the rule still has `version`. */
@@ -54,15 +57,24 @@ export async function saveRule(
   value: RuleDocument,
   version: string | null,
 ): Promise<string | null> {
-  const saved = await send<GatewayResponses['saveAlertRule']>('PUT', pathOf(key), { value, version });
+  const write = (base: string | null): Promise<string | null> => putRule(key, value, base);
+  const saved = await writeDocument({ path: pathOf(key), value, version, write, read: () => getRule(key) });
   recordRuleChange();
+  return saved;
+}
+
+async function putRule(key: string, value: RuleDocument, version: string | null): Promise<string | null> {
+  const saved = await send<GatewayResponses['saveAlertRule']>('PUT', pathOf(key), { value, version });
   return saved.version;
 }
 
 /** The status is 409 unless the rule still has `version`. */
 export async function deleteRule(key: string, version: string): Promise<void> {
   const path = `${pathOf(key)}?version=${encodeURIComponent(version)}`;
-  await request(path, { method: 'DELETE', signal: AbortSignal.timeout(TIMEOUT_MS) });
+  await deleteDocument(
+    () => request(path, { method: 'DELETE', signal: AbortSignal.timeout(TIMEOUT_MS) }),
+    () => getRule(key),
+  );
   recordRuleChange();
 }
 

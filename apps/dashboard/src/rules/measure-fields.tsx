@@ -9,7 +9,7 @@ import { queryInstant, type Labels } from '../chart/prometheus-api.ts';
 import { usePolled } from '../chart/use-polled.ts';
 import { CheckedField } from '../format/checked-field.tsx';
 import { shownName } from '../shell/shown-name.ts';
-import { withChoice, type AlertDraft } from './alert-draft.ts';
+import { withChoice, withMeasure, type AlertDraft } from './alert-draft.ts';
 import { ALERT_MEASURES, splitNames, type HostChoice, type MeasureChoice } from './measure-rule.ts';
 
 /** A larger fleet gets suggestions from this many machines, and no note about unknown names. */
@@ -48,8 +48,7 @@ export function MeasureFields({ draft, choice, onEdit }: MeasureFieldsProps): JS
   const chooseHosts = (next: HostChoice): void => onEdit(withChoice({ measure, hosts: next }));
   const chooseMeasure = (id: string): void => {
     const next = ALERT_MEASURES.find((each) => each.id === id) ?? measure;
-    const threshold = next.unit === measure.unit ? draft.threshold : '';
-    onEdit({ ...withChoice({ measure: next, hosts }), operator: next.operator ?? '>', threshold });
+    onEdit(withMeasure(draft, choice, next));
   };
   return (
     <div class="alert-subject">

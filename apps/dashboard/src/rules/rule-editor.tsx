@@ -4,12 +4,12 @@ import { useState } from 'preact/hooks';
 import { ChoiceField } from '../chart/choice-field.tsx';
 import { lastSeconds } from '../chart/query-steps.ts';
 import { usePolled } from '../chart/use-polled.ts';
-import { isConflict } from '../dashboards/dashboards-api.ts';
 import { ErrorNote, useAction } from '../dashboards/use-action.tsx';
+import { isConflict } from '../live/retried-write.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { WrappedName } from '../shell/wrapped-name.tsx';
 import { conditionOf, type AlertDraft } from './alert-draft.ts';
-import { ConditionFields, LabelFields, RuleQueryField, SummaryField } from './alert-fields.tsx';
+import { ConditionFields, FIELD_TITLES, LabelFields, RuleQueryField, SummaryField } from './alert-fields.tsx';
 import { AlertPreview, IncompleteNote, usePreview } from './alert-preview.tsx';
 import { deleteRule, getRule, saveRule, type PreviewedRule, type SavedRule } from './alert-rules-api.ts';
 import { MeasureFields } from './measure-fields.tsx';
@@ -83,7 +83,8 @@ function RuleForm({ loaded, close, reload, onDelete }: RuleFormProps): JSX.Eleme
   };
   const restore = async (earlier: RuleDocument): Promise<void> => {
     setWroteDraft(false);
-    await saveRule(key, earlier, version);
+    // Only the button Enable or Disable changes whether the rule is evaluated.
+    await saveRule(key, { ...earlier, disabled: value.disabled }, version);
     reload();
   };
   return (
@@ -124,7 +125,7 @@ function RuleForm({ loaded, close, reload, onDelete }: RuleFormProps): JSX.Eleme
             onReplace={wroteDraft ? (latest) => action.handler(() => save(latest)) : undefined}
           />
         ) : (
-          <ErrorNote error={action.error} />
+          <ErrorNote error={action.error} titles={FIELD_TITLES} />
         )}
         <p class="note note-warn query-note" role="status">
           {value.disabled && (

@@ -1,6 +1,7 @@
 /** The page of the metrics, labels and hosts that have the most active series. */
 import type { JSX } from 'preact';
 import { promqlName, promqlString, selectorOf } from '@ringwatch/host-measures';
+import { isSystemHost } from '@ringwatch/kernel';
 import { PROMETHEUS_API } from '../chart/prometheus-api.ts';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { usePolled } from '../chart/use-polled.ts';
@@ -40,14 +41,24 @@ const ROWS_MAX = 20;
 /** The brokers read the key of every active series for each request. */
 const REFRESH_MS = 60_000;
 
+/** A series stays active for much longer than PromQL's lookback: by default, for 15 minutes and a flush. */
+const ACTIVE_RANGE = '1h';
+
+const recent = (selector: string): string => `last_over_time(${selector}[${ACTIVE_RANGE}])`;
 const explore = (query: string): Route => ({ ...EXPLORE, view: 'table', queries: [query] });
-const byMetric = (matcher: string): Route => explore(`count by (__name__) ({${matcher}})`);
+const byMetric = (matcher: string): Route => explore(`count by (__name__) (${recent(`{${matcher}}`)})`);
+
+/** ringwatch's own processes have no host page. */
+function routeOfHost(hostId: string): Route {
+  if (isSystemHost(hostId)) return byMetric(`instance=${promqlString(hostId)}`);
+  return { ...hostRoute(hostId), range: ACTIVE_RANGE };
+}
 
 const LISTS: Readonly<Record<ListName, List>> = {
   seriesCountByMetricName: {
     title: 'Metrics with the most series',
     columns: ['Metric', 'Series'],
-    routeOf: (name) => explore(selectorOf(name)),
+    routeOf: (name) => explore(recent(selectorOf(name))),
   },
   labelValueCountByLabelName: {
     title: 'Labels with the most values',
@@ -57,7 +68,7 @@ const LISTS: Readonly<Record<ListName, List>> = {
   seriesCountByHost: {
     title: 'Hosts with the most series',
     columns: ['Host', 'Series'],
-    routeOf: (name) => hostRoute(name),
+    routeOf: routeOfHost,
   },
   seriesCountByLabelValuePair: {
     title: 'Label values with the most series',

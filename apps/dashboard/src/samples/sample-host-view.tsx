@@ -11,6 +11,7 @@ import { useHealth } from '../host/health/use-health.ts';
 import { HostActions } from '../host/host-actions.tsx';
 import { HostServices } from '../host/host-services.tsx';
 import { LinkedChart } from '../host/linked-chart.tsx';
+import { brokerOutage } from '../live/live-state.ts';
 import type { KnownHost } from '../live/rest.ts';
 import type { HostRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
@@ -25,13 +26,15 @@ export interface SampleHostViewProps {
 
 export function SampleHostView({ route, host }: SampleHostViewProps): JSX.Element {
   const metrics = useHostMetrics(route, 'samples');
-  const health = useHealth(route, [exporterSource(metrics.byName, metrics.window)]);
+  const health = useHealth(route, [exporterSource(metrics.byName, metrics.window)], host.lastSeen);
   return (
     <main class="page">
       <div class="page-head range-head">
         <div class="host-title">
           <h1 dir="auto">{shownName(route.hostId)}</h1>
-          {host.status === 'offline' && <b class="status-text status-offline">offline</b>}
+          {host.status === 'offline' && !brokerOutage.value && (
+            <b class="status-text status-offline">offline</b>
+          )}
           <span class="muted">
             last samples received <SampleAge host={host} />
           </span>
@@ -43,7 +46,7 @@ export function SampleHostView({ route, host }: SampleHostViewProps): JSX.Elemen
       </div>
       <RefusedTime />
       {route.chart && !metrics.polled.loading && <LinkedChart topic={route.chart} />}
-      <FaultList route={route} faults={health.faults} />
+      <FaultList route={route} health={health} />
       <HostAlerts hostId={route.hostId} />
       <HostServices route={route} />
       <SeriesCharts route={route} metrics={metrics}>

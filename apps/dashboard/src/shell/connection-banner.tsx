@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { isCutOff, type ConnectionState } from '@ringwatch/live-client';
 import { formatAge } from '../format/units.ts';
-import { live, nowMs, reconnect } from '../live/live-state.ts';
+import { brokerOutage, hasFailover, live, nowMs, reconnect } from '../live/live-state.ts';
 import { route } from '../route.ts';
 
 export function ConnectionBanner(): JSX.Element | null {
@@ -51,7 +51,7 @@ function StaleBanner({ state }: { state: ConnectionState }): JSX.Element {
   const causes = state.source?.state === 'stale' ? [] : (state.source?.missing ?? []);
   return (
     <Banner kind="warn" title={staleTitle(state)}>
-      {ageText(state)} {sentenceOf(causes)}
+      {ageText(state)} {brokerOutage.value && 'The status of the hosts is unknown.'} {sentenceOf(causes)}
     </Banner>
   );
 }
@@ -66,6 +66,13 @@ function LiveNotes({ state }: { state: ConnectionState }): JSX.Element | null {
     return (
       <Banner kind="error" title="The gateway rejected a subscription.">
         {fault.detail}
+      </Banner>
+    );
+  }
+  if (source?.unreachablePartitions) {
+    return (
+      <Banner kind="warn" title="The brokers cannot accept all reports.">
+        The status of the silent hosts is unknown, and some hosts may be missing. {sentenceOf(source.missing)}
       </Banner>
     );
   }
@@ -116,6 +123,9 @@ function staleTitle({ source }: ConnectionState): string {
   if (source?.state === 'connecting') return 'The gateway is still connecting to its brokers.';
   if (source?.state === 'unavailable') return 'The gateway cannot reach its brokers.';
   if (source?.state === 'stale') return 'The gateway is receiving no data from its brokers.';
+  if (source?.unreachablePartitions) return 'The brokers cannot accept reports.';
+  if (brokerOutage.value) return 'The brokers are recovering from a failure.';
+  if (hasFailover.value === undefined) return 'No new reports have arrived.';
   return route.value.page === 'host' ? 'This host is not reporting.' : 'No hosts are reporting.';
 }
 

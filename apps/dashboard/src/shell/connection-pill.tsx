@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import type { Phase } from '@ringwatch/live';
-import { live, nowMs, viewing } from '../live/live-state.ts';
+import { brokerOutage, live, nowMs, viewing } from '../live/live-state.ts';
 import { CLUSTER, formatRoute, navigate, SYSTEM } from '../route.ts';
 import { findings } from '../system/health-state.ts';
 import { followLink } from './host-link.tsx';
@@ -26,7 +26,8 @@ export function ConnectionPill(): JSX.Element {
   const shown = quiet ? 'reconnecting' : paused && current === 'live' ? 'paused' : current;
   const waitSeconds = retryAtMs === undefined ? undefined : Math.ceil((retryAtMs - nowMs.value) / 1000);
   const outage = findings.value.find(({ isOutage }) => isOutage);
-  if (outage !== undefined && !quiet && (phase === 'live' || phase === 'empty')) {
+  const isExplained = phase === 'stale' && outage?.check === 'cluster' && brokerOutage.value !== undefined;
+  if (outage !== undefined && !quiet && (phase === 'live' || phase === 'empty' || isExplained)) {
     const details = outage.check === 'cluster' ? CLUSTER : SYSTEM;
     return (
       <span class="pill phase-degraded" role="status">

@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useDiscardGuard } from './unsaved-input.ts';
 import './dialog-button.css';
 
 export interface DialogButtonProps {
@@ -7,12 +8,14 @@ export interface DialogButtonProps {
   readonly title: string;
   /** Replaces the button's text. */
   readonly icon?: JSX.Element;
+  /** An open dialog stays open, with its input. */
+  readonly hidesButton?: boolean;
   /** Renders the content, which is mounted only while the dialog is open. */
   readonly children: (close: () => void) => ComponentChildren;
 }
 
 /** A button that opens a wide modal dialog. */
-export function DialogButton({ title, icon, children }: DialogButtonProps): JSX.Element {
+export function DialogButton({ title, icon, hidesButton, children }: DialogButtonProps): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
@@ -22,6 +25,7 @@ export function DialogButton({ title, icon, children }: DialogButtonProps): JSX.
         title={icon && title}
         aria-label={icon && title}
         aria-haspopup="dialog"
+        style={hidesButton ? { display: 'none' } : undefined}
         onClick={() => setOpen(true)}
       >
         {icon ?? title}
@@ -43,12 +47,13 @@ export interface WideDialogProps extends Pick<DialogButtonProps, 'title' | 'chil
 export function WideDialog({ title, children, onClose }: WideDialogProps): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current?.showModal(), []);
+  const dismiss = useDiscardGuard(dialog);
   const close = (): void => dialog.current?.close();
   return (
     <dialog ref={dialog} class="card wide-dialog" aria-label={title} onClose={onClose}>
       <div class="dialog-head">
         <h2>{title}</h2>
-        <button type="button" class="icon-button" aria-label="Close" onClick={close}>
+        <button type="button" class="icon-button" aria-label="Close" onClick={dismiss}>
           ×
         </button>
       </div>

@@ -7,11 +7,13 @@ import {
   type Evidence,
   type FiringAlert,
 } from '@ringwatch/health';
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import type { ActiveAlert } from '../alerts/active-alerts.ts';
 import { systemAlerts } from '../alerts/alert-state.ts';
 import { queryInstant } from '../chart/prometheus-api.ts';
 import { usePolled } from '../chart/use-polled.ts';
+import { isFailingOver } from '../live/broker-outage.ts';
+import { hasFailover, live } from '../live/live-state.ts';
 import { getCluster } from '../live/rest.ts';
 import { viewer } from '../live/viewer.ts';
 import { findings } from './health-state.ts';
@@ -26,11 +28,18 @@ const FAILING_MAX = 200;
 /** Keeps {@link findings} current. Only one component may call it. */
 export function useHealthPolling(): void {
   const mayRead = viewer.value.rights.includes('read:*');
-  const { value: views } = usePolled(
-    String(mayRead),
-    async (abort) => (mayRead ? compareViews(await getCluster(abort), []) : undefined),
+  // When reports stop, the cluster's state decides whether the hosts or the brokers are the cause.
+  const isStale = live.state.value.phase === 'stale';
+  const { value: cluster, loading } = usePolled(
+    `${mayRead} ${isStale}`,
+    async (abort) => (mayRead ? getCluster(abort) : undefined),
     mayRead ? CLUSTER_POLL_MS : undefined,
   );
+  const views = useMemo(() => cluster && compareViews(cluster, []), [cluster]);
+  useLayoutEffect(() => {
+    const isKnown = cluster !== undefined && isFailingOver(cluster);
+    hasFailover.value = isKnown || (isStale && loading ? undefined : false);
+  }, [cluster, isStale, loading]);
   const { value: reported } = usePolled(
     String(mayRead),
     async (abort) => (mayRead ? queryFailing(abort) : undefined),

@@ -46,7 +46,7 @@ test('a scraped blackbox exporter has the state of its probe, unless the scrape 
 
 test('a probe that no agent lists is added with the time of its result', () => {
   const probes = probesOf({ ...SHOP, module: 'v6' }, { probe_success: 1, probe_duration_seconds: 0.2 });
-  expect(withCheckResults([LISTED], probes)).toMatchObject([
+  expect(withCheckResults([LISTED], probes, 100)).toMatchObject([
     LISTED,
     {
       scrapeUrl: SHOP.instance,
@@ -55,4 +55,13 @@ test('a probe that no agent lists is added with the time of its result', () => {
       lastScrapeDuration: 0.2,
     },
   ]);
+});
+
+test.each([
+  ["an agent's check that no agent lists", { host_name: 'web-1' }, {}, 100, 'unknown'],
+  ['an old probe', {}, {}, 300, 'unknown'],
+  ["a blackbox exporter's recent probe", { host_name: 'web-1' }, { probe_ip_addr_hash: 7 }, 100, 'up'],
+])('the success of %s', (_, labels, values, now, health) => {
+  const probes = probesOf({ ...SHOP, ...labels }, { probe_success: 1, ...values });
+  expect(withCheckResults([], probes, now)).toMatchObject([{ health }]);
 });

@@ -1,5 +1,7 @@
 /** Joins the list of targets with the `probe_*` series of the agents' checks and of blackbox exporters. */
+import { SILENCE_MAX_SECONDS } from '@ringwatch/host-measures';
 import { queryInstant, type Labels, type QueryResult } from '../chart/prometheus-api.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 import type { Target } from './target-row.tsx';
 
 export interface CheckResults {
@@ -22,6 +24,7 @@ const METRICS = [
   'probe_ssl_earliest_cert_expiry',
   'probe_http_status_code',
   'probe_failed_due_to_regex',
+  'probe_ip_addr_hash',
 ];
 const TRUNCATED = `Certificates and blackbox probes are shown for at most ${PROBES_MAX} checks.`;
 
@@ -52,7 +55,11 @@ export function isAgentCheck({ discoveredLabels }: Target): boolean {
 }
 
 /** Marks the targets that are checks, and adds the probes that no agent lists, as from remote_write. */
-export function withCheckResults(targets: readonly Target[], probes: CheckResults['probes']): Target[] {
+export function withCheckResults(
+  targets: readonly Target[],
+  probes: CheckResults['probes'],
+  now = presentSeconds(),
+): Target[] {
   const unlisted = new Map(probes);
   const listed = targets.map((target): Target => {
     const key = keyOf(target.labels ?? {});
@@ -68,8 +75,18 @@ export function withCheckResults(targets: readonly Target[], probes: CheckResult
     discoveredLabels: {},
     labels: probe.labels,
     ...describeProbe(probe),
+    ...describeStopped(probe, now),
   }));
   return [...listed, ...others];
+}
+
+/** A result stays in queries for five minutes after its check has stopped. */
+function describeStopped({ labels, values, checkedSeconds }: Probe, now: number): Partial<Target> {
+  // An agent lists the checks that it runs. Only blackbox exporter writes the hash of the address.
+  const isOfAgent = 'host_name' in labels && !('probe_ip_addr_hash' in values);
+  if (isOfAgent) return { health: 'unknown', lastError: 'no agent lists this check; its last result is old' };
+  if (now - checkedSeconds <= SILENCE_MAX_SECONDS) return {};
+  return { health: 'unknown', lastError: `no result for over ${SILENCE_MAX_SECONDS} s` };
 }
 
 function describeProbe(probe: Probe): Partial<Target> {

@@ -1,6 +1,6 @@
 /** The page of the scrape targets and the checks of all agents, by job. */
 import type { JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import { AddLink } from '../add/add-link.tsx';
 import { hasWords, labelPairs } from '../alerts/active-alerts.ts';
 import { usePages } from '../alerts/use-pages.tsx';
@@ -15,6 +15,7 @@ import { FindField } from '../shell/find-field.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { loadCheckResults, withCheckResults } from './check-results.ts';
 import { TargetRow, type Target } from './target-row.tsx';
+import { useViewText } from '../shell/use-view-option.ts';
 import './targets.css';
 
 interface TargetsResponse {
@@ -36,7 +37,8 @@ const STATES = ['Active', 'Down', 'Dropped'] as const;
 export function TargetsView({ route }: { readonly route: TargetsRoute }): JSX.Element {
   const polled = usePolled(PATH, (signal) => getJson<TargetsResponse>(PATH, signal), REFRESH_MS);
   const checks = usePolled('', loadCheckResults, REFRESH_MS);
-  const [state, setState] = useState<(typeof STATES)[number]>('Active');
+  const [chosen, setState] = useViewText('state');
+  const state = STATES.find((name) => name === chosen) ?? 'Active';
   const { data, warnings = [] } = polled.value ?? {};
   const { droppedTargets = [], droppedTargetCounts = {} } = data ?? {};
   const activeTargets = useMemo(
@@ -56,7 +58,12 @@ export function TargetsView({ route }: { readonly route: TargetsRoute }): JSX.El
         <FindField route={route} placeholder="Job, address, label or error" />
         <div class="segments" role="group" aria-label="State">
           {STATES.map((name) => (
-            <button key={name} type="button" aria-pressed={name === state} onClick={() => setState(name)}>
+            <button
+              key={name}
+              type="button"
+              aria-pressed={name === state}
+              onClick={() => setState(name === 'Active' ? '' : name)}
+            >
               {name} {name === 'Dropped' ? dropped : lists[name].length}
             </button>
           ))}

@@ -453,6 +453,29 @@ test('the page requires sign-in, and ending a session closes all its sockets', a
   }
 });
 
+test('a form outlasts its session, and a failed sign-out is reported', async () => {
+  const browser = await openBrowser();
+  try {
+    const page = await browser.newPage();
+    await page.goto(`${appOf('visualization-gateway').http}/alerts`);
+    await signIn(page, tokens.get('admin'));
+    await page.getByRole('button', { name: 'New silence' }).click();
+    await page.getByLabel('Matchers').fill('alertname="Outlasting"');
+    await page.getByLabel('Comment').fill('typed before the expiry');
+    await browser.clearCookies();
+    await page.getByText('Your session has ended.').waitFor(WAIT);
+    await signIn(page, tokens.get('admin'));
+    await page.getByRole('button', { name: 'Add silence' }).click();
+    await page.getByText('typed before the expiry').waitFor(WAIT);
+
+    await page.route(/session$/, (route) => route.abort());
+    await page.getByRole('button', { name: 'Sign out' }).click();
+    expect(await page.locator('.top').getByRole('alert').textContent()).toContain('you are still signed in');
+  } finally {
+    await browser.close();
+  }
+});
+
 test('a viewer signs in, gets live data and signs out behind a proxy with a path prefix', async () => {
   proxy.forwardTo(appOf('visualization-gateway').http);
   const browser = await openBrowser();

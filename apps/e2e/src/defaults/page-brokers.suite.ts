@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Launched } from '../launcher.ts';
 import { findBroker, openContext, sharedSystem } from './default-system.ts';
 import { AXE } from '../page/axe.ts';
+import { legendOf } from '../page/chart-legend.ts';
 
 const WAIT = { timeout: 20_000 };
 
@@ -83,5 +84,38 @@ test(
     await page.goto(system.url);
     await page.locator('.pill').getByRole('link', { name: 'Degraded: 2 of 3 brokers' }).click(WAIT);
     expect(page.url()).toBe(`${system.url}cluster`);
+  },
+);
+
+test('System shows the lag under the name of the killed broker', { tags: ['full'] }, async () => {
+  await page.goto(`${system.url}system`);
+  const chart = page.getByRole('region', { name: 'Replica lag in entries', exact: true });
+  await chart.scrollIntoViewIfNeeded();
+  const findWorst = async (): Promise<string | undefined> => {
+    const legend = await legendOf(chart);
+    const lagOf = (name: string): number => Number.parseFloat(legend[name] ?? '') || 0;
+    const [worst] = Object.keys(legend).sort((a, b) => lagOf(b) - lagOf(a));
+    return worst !== undefined && lagOf(worst) > 0 ? worst : undefined;
+  };
+  await expect.poll(findWorst, { timeout: 45_000 }).toBe('broker-2');
+});
+
+test(
+  'without a majority, the page names the brokers and no host is offline',
+  { tags: ['full'] },
+  async () => {
+    await page.goto(system.url);
+    const counts = page.getByRole('group', { name: 'Hosts by status' });
+    await counts.getByText('online').waitFor(WAIT);
+    const { pid } = await findBroker('broker-3');
+    process.kill(pid, 'SIGSTOP');
+    try {
+      await page.getByText('The brokers cannot accept reports.').waitFor(WAIT);
+      await counts.getByText('unknown').waitFor(WAIT);
+      expect(await counts.textContent()).not.toContain('offline');
+    } finally {
+      process.kill(pid, 'SIGCONT');
+    }
+    await counts.getByText('online').waitFor(WAIT);
   },
 );

@@ -7,6 +7,7 @@ import { accessibilityProblems } from '../page/accessibility.ts';
 import { importOnPage, panelOf, valuesOf } from '../page/saved-dashboard.ts';
 import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { openContext, sharedSystem } from './default-system.ts';
+import { loseNextResponse } from '../page/lost-response.ts';
 
 const WAIT = { timeout: 30_000 };
 const DESKTOP = { width: 1440, height: 1000 };
@@ -248,3 +249,23 @@ test(
     expect((await saved('map-b')).value).toMatchObject({ title: 'Map B' });
   },
 );
+
+test('an import names the missing metrics, and its retry adds no second dashboard', async () => {
+  const queries = [{ expr: 'shop_orders' }, { expr: 'shop:orders:rate5m' }];
+  const panel = { type: 'timeseries', title: 'Orders', x: 0, y: 0, w: 24, h: 9, legend: ['max'], queries };
+  await page.goto(`${system.url}dashboards`);
+  await page.getByRole('button', { name: 'Import' }).click();
+  await page.getByLabel('Or paste').fill(JSON.stringify({ title: 'Retried', rows: [{ panels: [panel] }] }));
+  await page.getByText('no data in the last day: shop:orders:rate5m.').waitFor();
+  await loseNextResponse(page, 'PUT', /dashboards\/retried$/);
+  await page.getByRole('button', { name: 'Save dashboard' }).click();
+  await page.getByRole('alert').getByText('not responding').waitFor();
+  await page.getByRole('button', { name: 'Save dashboard' }).click();
+  await panelOf(page, 'Orders').waitFor();
+  expect(page.url()).toMatch(/dashboards\/retried$/);
+
+  // The link holds the order of the legend.
+  await panelOf(page, 'Orders').getByRole('button', { name: 'Max' }).click();
+  await page.reload();
+  await panelOf(page, 'Orders').locator('th[aria-sort=descending]', { hasText: 'Max' }).waitFor();
+});

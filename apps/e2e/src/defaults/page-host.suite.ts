@@ -8,6 +8,7 @@ import { legendOf } from '../page/chart-legend.ts';
 import { firstCellOf } from '../page/map-cell.ts';
 import { panelOf } from '../page/saved-dashboard.ts';
 import { writeTroubledHosts } from '../page/troubled-hosts.ts';
+import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 30_000, interval: 100 };
@@ -105,6 +106,50 @@ test.each(['ill-agent', 'ill-exporter'])('every chart address shows values of %s
     }
     await expect.poll(() => isInView(linked(topic)), WAIT).toBe(true);
   }
+});
+
+test('a silent host lists the faults of its last report', async () => {
+  const metrics = { load1: 1, 'systemd_unit_state{name="backup.service",state="failed"}': 1 };
+  await request(`${system.broker}/api/v1/reports`, 'POST', [
+    { hostId: 'silent-agent', timestamp: end - 600, metrics },
+  ]);
+  await page.goto(`${system.url}hosts/silent-agent`);
+  const faults = page.getByRole('list', { name: 'Faults' });
+  await faults.getByRole('link', { name: 'Failed unit: backup.service' }).waitFor(WAIT);
+  expect(await faults.textContent()).toContain('as of the last data');
+  await request(`${system.url}api/v1/host?id=silent-agent`, 'DELETE');
+});
+
+test("Cardinality leads to the series that it counted, also after PromQL's lookback", async () => {
+  const flood = Array.from({ length: 3_000 }, (_, id) => ({
+    labels: { __name__: 'flood', instance: 'flooding', id: String(id), kind: 'flood' },
+    timesMs: [Date.now() - 360_000],
+    values: [1],
+  }));
+  await remoteWrite(system.broker, encodeWriteRequest(flood));
+  await page.goto(`${system.url}cardinality`);
+  await page.getByRole('link', { name: 'kind=flood' }).click(WAIT);
+  await page.getByRole('cell', { name: /^(3,?000|3(\.00)? k)$/ }).waitFor(WAIT);
+  await page.goBack();
+  await page
+    .getByRole('link', { name: /^ringwatch-system\/ ?broker/ })
+    .first()
+    .click(WAIT);
+  await expect.poll(() => page.getByText('ringwatch_partitions_led').count(), WAIT).toBe(1);
+  await request(`${system.url}api/v1/host?id=flooding`, 'DELETE');
+});
+
+test("a link holds the order of the fleet's table, whose columns fit beside a long name", async () => {
+  const hostId = `zz-${'long-name.'.repeat(12)}example`;
+  const report = { hostId, timestamp: end, labels: { note: 'x'.repeat(100) }, metrics: { load1: 1 } };
+  await request(`${system.broker}/api/v1/reports`, 'POST', [report]);
+  await page.goto(`${system.url}?view=table`);
+  await page.getByRole('button', { name: 'Host', exact: true }).click(WAIT);
+  await page.reload();
+  const first = page.locator('.fleet-table tbody a').first();
+  await expect.poll(() => first.getAttribute('aria-label'), WAIT).toMatch(/^zz-/);
+  expect(await page.locator('.fleet-table').evaluate((card) => card.scrollWidth - card.clientWidth)).toBe(0);
+  await request(`${system.url}api/v1/host?id=${hostId}`, 'DELETE');
 });
 
 test('a healthy host lists no fault, and a link to a chart without data says so', async () => {

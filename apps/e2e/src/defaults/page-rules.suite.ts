@@ -5,6 +5,7 @@ import { exchange, request } from '../json-request.ts';
 import type { Launched } from '../launcher.ts';
 import { accessibilityProblems } from '../page/accessibility.ts';
 import { legendOf } from '../page/chart-legend.ts';
+import { loseNextResponse } from '../page/lost-response.ts';
 import { machineSeries, STRAINED } from '../prometheus/machine-series.ts';
 import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { openContext, sharedSystem } from './default-system.ts';
@@ -310,6 +311,7 @@ test('a panel creates an alert from its query, and keeps its unit in Explore', a
   await dialog().getByLabel('Threshold').fill('5%');
   await dialog().getByText('vector(0.02) > 0.05').first().waitFor();
   expect(await accessibilityProblems(page)).toEqual([]);
+  page.once('dialog', (question) => void question.accept());
   await press('Close');
   await press('Enlarge Errors');
   await press('Open in Explore');
@@ -372,4 +374,86 @@ test('a built-in rule is disabled, enabled, changed and reset, and then has no d
   await press('Reset to built-in');
   await dialog().getByText('applies again').waitFor();
   expect(await stored(key)).toBeUndefined();
+});
+
+test('restoring an earlier version leaves a disabled rule disabled', async () => {
+  const value = { expression: 'absent_gauge > 1', severity: 'info' };
+  await openRule('Dormant', value);
+  await saveThreshold('2');
+  await press('Edit Dormant');
+  await press('Disable');
+  await dialog().getByRole('button', { name: 'Enable' }).waitFor();
+  await dialog().getByText('History', { exact: true }).click();
+  await dialog().getByRole('button', { name: 'Restore' }).last().click();
+  await expect.poll(() => dialog().getByLabel('Threshold').inputValue(), WAIT).toBe('1');
+  expect(await stored('Dormant')).toEqual({ ...value, disabled: true });
+});
+
+test('a filled form survives Escape, ×, an invalid field and a lost response', async () => {
+  const key = 'High_load.2';
+  await request(documentUrl('High_load'), 'PUT', {
+    name: 'High load',
+    expression: 'a > 1',
+    severity: 'info',
+  });
+  onTestFinished(async () => {
+    for (const each of ['High_load', key]) await exchange(documentUrl(each), 'DELETE');
+  });
+  await page.goto(`${system.url}alerts`);
+  await press('New rule');
+  await dialog().getByLabel('Name').fill('High_load');
+  // Playwright answers each question with Cancel.
+  for (let presses = 0; presses < 3; presses++) await page.keyboard.press('Escape');
+  await press('Close');
+  await dialog().getByLabel('For', { exact: true }).fill('999w');
+  await dialog().getByText('For is 999w, and the limit is 30 days.').waitFor();
+  await dialog().getByLabel('For', { exact: true }).fill('5m');
+  await loseNextResponse(page, 'POST', /alert-rules$/);
+  await saveThreshold('90');
+  await dialog().getByRole('alert').getByText('not responding').waitFor();
+  await saveThreshold('80');
+  await dialog().getByText('The rule High_load is saved').waitFor();
+  expect(await stored(key)).toMatchObject({ name: 'High_load', expression: expect.stringMatching(/> 0.8$/) });
+  await press('Close');
+
+  await page.goto(`${system.url}alerts?find=High_load`);
+  await press('Edit High_load');
+  await dialog().getByLabel('Summary').fill('x'.repeat(20_000));
+  await press('Save rule');
+  await dialog().getByRole('alert').getByText('Summary: enter at most 16384 characters').waitFor();
+  await dialog().getByLabel('Summary').fill('x');
+  await loseNextResponse(page, 'PUT', /alert-rules\//);
+  await press('Save rule');
+  await dialog().getByRole('alert').getByText('not responding').waitFor();
+  await press('Save rule');
+  await dialog().waitFor({ state: 'detached' });
+});
+
+test('a silence names its limit and an Alertmanager, and its retry adds no second one', async () => {
+  await page.route(/api\/v1\/alerts$/, async (route) => {
+    const overview = (await (await route.fetch()).json()) as object;
+    await route.fulfill({ json: { ...overview, hasAlertmanager: true } });
+  });
+  onTestFinished(() => page.unrouteAll({ behavior: 'ignoreErrors' }));
+  await page.goto(`${system.url}alerts`);
+  await press('New silence');
+  await dialog().getByText('Alertmanager still gets the alerts.').waitFor();
+  await dialog().getByLabel('Matchers').fill('alertname="Retried"');
+  await dialog().getByLabel('Duration').fill('999w');
+  await dialog().getByText('Duration must be from 1s to 366d.').waitFor();
+  await dialog().getByLabel('Duration').fill('1m');
+  await dialog().getByLabel('Author').fill('ops');
+  await dialog().getByLabel('Comment').fill('retried');
+  await page.keyboard.press('Escape');
+  await loseNextResponse(page, 'POST', /silences$/);
+  await press('Add silence');
+  await dialog().getByRole('alert').getByText('not responding').waitFor();
+  await press('Add silence');
+  await dialog().waitFor({ state: 'detached' });
+  const { silences } = (await request(`${system.url}api/v1/silences`)) as {
+    silences: { id: string; comment: string }[];
+  };
+  const own = silences.filter(({ comment }) => comment === 'retried');
+  expect(own).toHaveLength(1);
+  await request(`${system.url}api/v1/silences/${own[0]?.id}`, 'DELETE');
 });

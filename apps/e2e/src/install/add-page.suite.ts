@@ -137,6 +137,9 @@ export function testAddPage({ pageUrl, folder, data, shell }: ListeningSystem): 
   test("a pasted target appears with its health, and a typing error with the file's name", async () => {
     const file = join(data, 'targets.yml');
     await openSection('Exporter');
+    await page.getByLabel('Address or URL').fill(`http://user:secret@${address}`);
+    await page.getByText('A targets file cannot hold a login.').waitFor();
+    expect(await page.locator('.snippet').count()).toBe(0);
     await page.getByLabel('Address or URL').fill(`http://${address}/own?format=text`);
     await page.getByLabel('Job').fill('cart: "eu"');
     const text = await copy(file);
@@ -154,6 +157,7 @@ export function testAddPage({ pageUrl, folder, data, shell }: ListeningSystem): 
     const file = join(data, 'targets.yml');
     await openSection('Check');
     await page.getByLabel('URL or address').fill(`${address}/health`);
+    await page.getByLabel('Expected status').fill('200 to 204, 401');
     await page.getByLabel('Expected text').fill('"status": <ok>');
     appendFileSync(file, `${await copy(file)}  labels: { __scrape_interval__: 1s }\n`);
     await expect.poll(resultText, SOON).toMatch(/1 new check.*health\s+down\s+text not found/s);

@@ -1,14 +1,21 @@
 /** Saves the queries of Explore as a panel. */
 import type { Dashboard, Panel } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { ChoiceField } from '../../chart/choice-field.tsx';
 import { describeQuery } from '../../chart/query-titles.ts';
 import { usePolled } from '../../chart/use-polled.ts';
+import { isConflict } from '../../live/retried-write.ts';
 import { rangeOfSeconds, secondsOfRange, type ExploreRoute } from '../../route.ts';
 import { shownText } from '../../shell/shown-name.ts';
 import { DashboardLink } from '../dashboard-link.tsx';
-import { createDashboard, getDashboard, listDashboards, saveDashboard } from '../dashboards-api.ts';
+import {
+  createDashboard,
+  getDashboard,
+  listDashboards,
+  saveDashboard,
+  type SavedDashboard,
+} from '../dashboards-api.ts';
 import { UNIT_IDS } from '../panel-units.ts';
 import { ErrorNote } from '../use-action.tsx';
 import { addPanel, NEW_PANEL, withType } from './document-edits.ts';
@@ -35,6 +42,8 @@ export function AddToDashboard({ route, isHeatmap }: AddToDashboardProps): JSX.E
   const [name, setName] = useState('');
   const [title, setTitle] = useState(() => proposeTitle(route.queries[0] ?? ''));
   const [outcome, setOutcome] = useState<string>();
+  // A retry starts from the same version, because the previous attempt may have added the panel.
+  const base = useRef<SavedDashboard>(undefined);
   if (listing === undefined) return <ErrorNote error={problem} />;
   if (!listing.maySave)
     return <p class="dialog-text">Saving a dashboard needs the right configure:dashboards.</p>;
@@ -45,6 +54,17 @@ export function AddToDashboard({ route, isHeatmap }: AddToDashboardProps): JSX.E
       </p>
     );
   const key = listing.dashboards.some((each) => each.key === chosen) ? chosen : NEW;
+  const addToSaved = async (panel: Panel): Promise<void> => {
+    if (base.current?.key !== key) base.current = await getDashboard(key);
+    const { value, version } = base.current;
+    try {
+      await saveDashboard(key, addPanel(value, panel), version);
+    } catch (error) {
+      if (isConflict(error)) base.current = undefined;
+      throw error;
+    }
+    storeDraft(key, undefined);
+  };
   const add = async (): Promise<void> => {
     const panel = panelOf(route, title, isHeatmap);
     const draft = readDraft(key);
@@ -59,12 +79,12 @@ export function AddToDashboard({ route, isHeatmap }: AddToDashboardProps): JSX.E
       rows: [],
     };
     if (key === NEW) lastKey = await createDashboard(addPanel(empty, panel));
-    else await addToSaved(key, panel);
+    else await addToSaved(panel);
     setOutcome('The panel is saved.');
   };
   const choices = listing.dashboards.map((each) => [each.key, shownText(each.title)] as const);
   return (
-    <Form submit="Add" onSubmit={add}>
+    <Form submit="Add" titles={{ title: 'Title' }} onSubmit={add}>
       <TextField title="Panel title" value={title} onChange={setTitle} />
       <ChoiceField
         title="Dashboard"
@@ -94,10 +114,4 @@ function panelOf(
   };
   if (isHeatmap) return withType(panel, 'heatmap');
   return view === 'table' ? withType(panel, 'table') : panel;
-}
-
-async function addToSaved(key: string, panel: Panel): Promise<void> {
-  const { value, version } = await getDashboard(key);
-  await saveDashboard(key, addPanel(value, panel), version);
-  storeDraft(key, undefined);
 }

@@ -5,18 +5,13 @@ import { checkDashboard } from '@ringwatch/dashboards/schema';
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { Icon } from '../../chart/chart-actions.tsx';
+import { isConflict } from '../../live/retried-write.ts';
 import type { DashboardsRoute } from '../../route.ts';
 import { DialogButton } from '../../shell/dialog-button.tsx';
 import { useBoard } from '../board-state.ts';
 import { Board } from '../board.tsx';
 import { openDashboard } from '../dashboard-link.tsx';
-import {
-  createDashboard,
-  deleteDashboard,
-  getVersions,
-  isConflict,
-  saveDashboard,
-} from '../dashboards-api.ts';
+import { createDashboard, deleteDashboard, getVersions, saveDashboard } from '../dashboards-api.ts';
 import { ErrorNote, useAction } from '../use-action.tsx';
 import { addPanel, defaultRow, NEW_PANEL, withPanels } from './document-edits.ts';
 import { storeDraft, type Draft } from './draft.ts';

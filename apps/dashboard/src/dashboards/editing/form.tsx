@@ -1,35 +1,28 @@
 /** The parts of the editor's forms. */
 import type { Panel } from '@ringwatch/dashboards';
 import type { ComponentChildren, JSX } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import type { FieldTitles } from '../../format/form-words.ts';
 import { ErrorNote, useAction } from '../use-action.tsx';
 import './editing.css';
 
 export interface FormProps {
   /** The text of the submit button. */
   readonly submit: string;
+  /** The titles of the form's fields, for its errors. */
+  readonly titles?: FieldTitles;
   readonly children: ComponentChildren;
   /** The form shows an error that this function throws. */
   onSubmit(): Promise<void> | void;
 }
 
-export function Form({ submit, children, onSubmit }: FormProps): JSX.Element {
+export function Form({ submit, titles, children, onSubmit }: FormProps): JSX.Element {
   const action = useAction();
-  const form = useRef<HTMLFormElement>(null);
-  useLayoutEffect(() => {
-    // Escape also closes a completion list, so it is easily pressed once too often.
-    const dialog = form.current?.closest('dialog');
-    const ask = (event: Event): void => {
-      if (event.target === dialog && !confirm('Discard what you entered?')) event.preventDefault();
-    };
-    form.current?.addEventListener('input', () => dialog?.addEventListener('cancel', ask), { once: true });
-    return () => dialog?.removeEventListener('cancel', ask);
-  }, []);
   return (
-    <form ref={form} class="dialog-fields board-form" onSubmit={action.handler(onSubmit)}>
+    <form class="dialog-fields board-form" onSubmit={action.handler(onSubmit)}>
       {children}
       <div class="form-buttons form-footer">
-        <ErrorNote error={action.error} />
+        <ErrorNote error={action.error} titles={titles} />
         <button type="submit" class="button primary" disabled={action.isBusy}>
           {submit}
         </button>

@@ -7,16 +7,30 @@ import {
   type DashboardFile,
 } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
+import { lastSeconds } from '../../chart/query-steps.ts';
+import { usePolled } from '../../chart/use-polled.ts';
+import { loadMetricNames } from '../../explore/metric-catalogue.ts';
 import { shownText } from '../../shell/shown-name.ts';
 import { openDashboard } from '../dashboard-link.tsx';
 import { createDashboard, getDashboard, saveDashboard, type Listing } from '../dashboards-api.ts';
 import { ErrorNote } from '../use-action.tsx';
 import { FlagField, Form, TextField } from './form.tsx';
+import { listMissingMetrics } from './missing-metrics.ts';
+
+const DAY_SECONDS = 86_400;
+const NAMED_METRICS_MAX = 20;
+
+/** Returns undefined if the list is incomplete. */
+async function loadKnownMetrics(signal: AbortSignal): Promise<ReadonlySet<string> | undefined> {
+  const { data, warnings = [] } = await loadMetricNames(lastSeconds(DAY_SECONDS), signal);
+  return warnings.length === 0 ? new Set(data) : undefined;
+}
 
 export function ImportForm({ listing }: { readonly listing: Listing }): JSX.Element {
   const [pasted, setPasted] = useState('');
   const [{ file, error }, setResult] = useState<{ file?: DashboardFile; error?: unknown }>({});
+  const { value: known } = usePolled('', loadKnownMetrics, undefined);
   const [replaces, setReplaces] = useState<boolean>();
   // After a failure, a second attempt saves only the remaining dashboards.
   const [savedKeys] = useState(() => new WeakMap<ConvertedDashboard, string>());
@@ -71,7 +85,7 @@ export function ImportForm({ listing }: { readonly listing: Listing }): JSX.Elem
       {file && (
         <div role="status">
           {dashboards.map((each, index) => (
-            <ImportReport key={index} converted={each} />
+            <ImportReport key={index} converted={each} known={known} />
           ))}
         </div>
       )}
@@ -90,11 +104,24 @@ export function ImportForm({ listing }: { readonly listing: Listing }): JSX.Elem
   );
 }
 
-function ImportReport({ converted }: { readonly converted: ConvertedDashboard }): JSX.Element {
-  const { dashboard, panels, notes } = converted;
+interface ImportReportProps {
+  readonly converted: ConvertedDashboard;
+  readonly known: ReadonlySet<string> | undefined;
+}
+
+function ImportReport({ converted: { dashboard, panels, notes }, known }: ImportReportProps): JSX.Element {
+  const missing = useMemo(() => (known ? listMissingMetrics(dashboard, known) : []), [dashboard, known]);
   return (
     <div>
       <b>{shownText(dashboard.title)}</b>: {panels.converted} of {panels.total} panels are converted.
+      {missing.length > 0 && (
+        <p class="note note-warn query-note missing-metrics">
+          <b>These metrics have no data in the last day:</b> {missing.slice(0, NAMED_METRICS_MAX).join(', ')}
+          {missing.length > NAMED_METRICS_MAX && ` and ${missing.length - NAMED_METRICS_MAX} more`}.
+          {missing.some((name) => name.includes(':')) &&
+            ' A name with a colon usually needs a recording rule, which “ringwatch rules import” adds.'}
+        </p>
+      )}
       {notes.length > 0 && (
         <ul class="import-notes" tabIndex={0}>
           {notes.map(({ place, message }, index) => (

@@ -35,6 +35,23 @@ const TYPE_TITLES: Readonly<Record<Panel['type'], string>> = {
   dashboards: 'Dashboard list',
 };
 
+const FIELD_TITLES = {
+  title: 'Title',
+  description: 'Description',
+  text: 'Text',
+  queries: 'Query',
+  legend: 'Legend',
+  axisLabel: 'Axis label',
+  thresholds: 'Threshold',
+  mappings: 'Mapping',
+  value: 'Value',
+  pattern: 'Pattern',
+  selector: 'Label matchers',
+  name: 'Name contains',
+  search: 'Words',
+  tags: 'Tag',
+};
+
 function withoutBlanks(panel: Panel): Panel {
   const queries = panel.queries?.filter(({ expr }) => expr.trim() !== '');
   return { ...panel, queries: queries?.length ? queries : undefined };
@@ -64,7 +81,7 @@ export function PanelForm({ initial, rows, row: initialRow, onApply }: PanelForm
     expr: '',
   };
   return (
-    <Form submit="Apply" onSubmit={apply}>
+    <Form submit="Apply" titles={FIELD_TITLES} onSubmit={apply}>
       <div class="panel-editor">
         <div class="panel-editor-column">
           <div class="form-line">

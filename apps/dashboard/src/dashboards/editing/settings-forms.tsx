@@ -21,6 +21,19 @@ const NEW_VARIABLE: Variable = {
   all: true,
 };
 
+const FIELD_TITLES = {
+  title: 'Title',
+  description: 'Description',
+  tags: 'Tag',
+  range: 'Default range',
+  refresh: 'Refresh interval',
+  scrapeInterval: 'Minimum scrape interval',
+  variables: 'Variable',
+  name: 'Name',
+  labelName: 'Values of the label',
+  expr: 'In series that match',
+};
+
 export function SettingsForm({ dashboard, onApply }: SettingsProps): JSX.Element {
   const [value, setValue] = useState(dashboard);
   const change = (fields: Partial<Dashboard>): void => setValue({ ...value, ...fields });
@@ -38,7 +51,7 @@ export function SettingsForm({ dashboard, onApply }: SettingsProps): JSX.Element
     />
   );
   return (
-    <Form submit="Apply" onSubmit={() => onApply(value)}>
+    <Form submit="Apply" titles={FIELD_TITLES} onSubmit={() => onApply(value)}>
       <TextField title="Title" required value={value.title} onChange={(title) => change({ title })} />
       <TextField
         title="Description"

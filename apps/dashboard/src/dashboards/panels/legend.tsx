@@ -1,9 +1,9 @@
 /** The legend of a time series: a list, or a sortable table of reduced values. */
 import { reduceCells, sortedRows, type Panel } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { LinkMenu, useLinks } from '../links/links.tsx';
 import { formatCell } from './cell-format.ts';
+import { usePanelSort } from './panel-choices.ts';
 import { REDUCER_TITLES } from './reducer-titles.ts';
 import type { Line } from './series-chart.ts';
 import { linkDataAt } from './series.ts';
@@ -26,9 +26,10 @@ function sortLines(lines: readonly Line[], { by, descending }: Sort): Line[] {
 
 export function Legend(props: LegendProps): JSX.Element {
   const { panel } = props;
-  const [chosenSort, setSort] = useState<Sort>();
-  const sort = chosenSort ?? panel.legendSort;
+  const [chosen, setSort] = usePanelSort();
   const reducers = panel.legend || [];
+  const column = (['name', ...reducers] as const).find((by) => by === chosen?.by);
+  const sort = column ? { by: column, descending: chosen?.descending } : panel.legendSort;
   const listed = props.lines.filter(({ style }) => !style.unlisted);
   const lines = sort ? sortLines(listed, sort) : listed;
   const entries = lines.map((line, index) => <LegendEntry key={index} {...props} line={line} />);

@@ -14,6 +14,7 @@ import { ErrorNote, useAction } from '../use-action.tsx';
 import { useIsVisible } from '../use-is-visible.ts';
 import { PanelAlert } from './panel-alert.tsx';
 import { Markdown, PanelBody } from './panel-body.tsx';
+import { PanelId } from './panel-choices.ts';
 import { withPanelMacros, type PanelCache } from './panel-data.ts';
 import { queriesOf } from './panel-queries.ts';
 
@@ -73,8 +74,10 @@ export function PanelCard({ id, placed, children }: PanelCardProps): JSX.Element
           </button>
         )}
       </header>
-      {isVisible && <PanelBody panel={panel} scope={scope} cache={cache} onMeasure={setScrapeInterval} />}
-      {route.value.enlarged === id && <EnlargedPanel placed={placed} cache={cache} />}
+      <PanelId.Provider value={children === undefined ? id : undefined}>
+        {isVisible && <PanelBody panel={panel} scope={scope} cache={cache} onMeasure={setScrapeInterval} />}
+        {route.value.enlarged === id && <EnlargedPanel placed={placed} cache={cache} />}
+      </PanelId.Provider>
     </article>
   );
 }

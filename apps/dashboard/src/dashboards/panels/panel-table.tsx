@@ -17,6 +17,7 @@ import { LinkedValue, useLinks } from '../links/links.tsx';
 import { formatCell } from './cell-format.ts';
 import { fillStyle, textColour } from './colours.ts';
 import { Bar, shareOf } from './readings.tsx';
+import { usePanelSort } from './panel-choices.ts';
 
 const PAGE_ROWS = 100;
 const COLUMNS_MAX = 100;
@@ -31,7 +32,8 @@ export function PanelTable({
   /** The frame before styling. A data link may refer to its hidden columns. */
   readonly source: Frame;
 }): JSX.Element {
-  const [sort, setSort] = useState(panel.sort);
+  const [chosen, setSort] = usePanelSort();
+  const sort = chosen ? { field: chosen.by, descending: chosen.descending } : panel.sort;
   const [shown, setShown] = useState(PAGE_ROWS);
   const sorted = sort && findField(frame, sort.field);
   const rows = sorted ? sortedRows(sorted, sort.descending) : rowsOf(frame);
@@ -41,7 +43,7 @@ export function PanelTable({
   const linked = [...source, ...frame];
   const direction = sort?.descending ? 'descending' : 'ascending';
   const sortBy = (field: StyledField): void =>
-    setSort({ field: field.name, descending: field === sorted ? !sort?.descending : field.type !== 'text' });
+    setSort({ by: field.name, descending: field === sorted ? !sort?.descending : field.type !== 'text' });
   return (
     <div class="panel-rows">
       {frame.length > COLUMNS_MAX && (

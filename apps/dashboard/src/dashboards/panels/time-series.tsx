@@ -1,6 +1,6 @@
 import { appearanceOf, boundsOf, reduceCells } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import { shownText } from '../../shell/shown-name.ts';
 import { palette } from '../../theme.ts';
 import { formatCell } from './cell-format.ts';
@@ -10,6 +10,8 @@ import { Legend } from './legend.tsx';
 import { earlierPointsOf, earlierTextsAt } from './panel-comparison.ts';
 import { chartOf, type Line } from './series-chart.ts';
 import { findExtremes, type ChartProps, type Series } from './series.ts';
+import { useViewFlag, useViewOption } from '../../shell/use-view-option.ts';
+import { usePanelParameter } from './panel-choices.ts';
 
 const LINES_MAX = 100;
 /** A panel of this width has room for a table legend beside its plot. */
@@ -17,8 +19,8 @@ const WIDE_COLUMNS = 16;
 
 export function TimeSeries({ panel, series: given, span, steps, earlier, hosts }: ChartProps): JSX.Element {
   const series = useMemo(() => withUsableScales(given), [given]);
-  const [showsAll, setShowsAll] = useState(false);
-  const [chosen, setChosen] = useState<readonly string[]>([]);
+  const [showsAll, setShowsAll] = useViewFlag(usePanelParameter('all'));
+  const [chosen, setChosen] = useViewOption(usePanelParameter('series'));
   const lines = useMemo(
     () => linesOf(showsAll ? series : highest(series)),
     [series, showsAll, palette.value],

@@ -1,18 +1,19 @@
 import type { JSX } from 'preact';
+import { formatInstant } from '../../format/instant.ts';
 import type { HostRoute } from '../../route.ts';
 import { shownName } from '../../shell/shown-name.ts';
 import { TopicLink } from '../linked-chart.tsx';
-import type { MachineFault } from './machine-faults.ts';
+import type { Health } from './use-health.ts';
 
 const SUBJECTS_MAX = 5;
 
 export interface FaultListProps {
   readonly route: HostRoute;
-  readonly faults: readonly MachineFault[];
+  readonly health: Health;
 }
 
 /** The faults of a machine, each with a link to its chart. */
-export function FaultList({ route, faults }: FaultListProps): JSX.Element | null {
+export function FaultList({ route, health: { faults, silentSince } }: FaultListProps): JSX.Element | null {
   if (faults.length === 0) return null;
   return (
     <ul class="machine-faults" aria-label="Faults">
@@ -28,6 +29,9 @@ export function FaultList({ route, faults }: FaultListProps): JSX.Element | null
           </TopicLink>
         </li>
       ))}
+      {silentSince !== undefined && (
+        <li class="muted">as of the last data, {formatInstant(Math.floor(silentSince))}</li>
+      )}
     </ul>
   );
 }

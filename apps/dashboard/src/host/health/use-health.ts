@@ -1,6 +1,6 @@
 import { queryInstant } from '../../chart/prometheus-api.ts';
 import { usePolled } from '../../chart/use-polled.ts';
-import { hasEnded } from '../../live/server-clock.ts';
+import { hasEnded, presentSeconds } from '../../live/server-clock.ts';
 import type { HostRoute } from '../../route.ts';
 import { listHealthCharts, type HealthChart } from './health-charts.ts';
 import { formatFaultsQuery, parseFaults, type MachineFault } from './machine-faults.ts';
@@ -11,22 +11,36 @@ export interface Health {
   readonly charts: readonly HealthChart[];
   /** The faults at the end of the time shown. */
   readonly faults: readonly MachineFault[];
+  /** The time of the host's last data, if the faults are those of that time. */
+  readonly silentSince: number | undefined;
   /** True if the last query for the faults failed. */
   readonly isUnknown: boolean;
 }
 
 const REFRESH_MS = 10_000;
 const FAULT_SERIES_MAX = 500;
+/** Well within PromQL's lookback, after which a query finds no fault. */
+const SILENT_SECONDS = 120;
 
-/** @param sources the preferred source first. */
-export function useHealth({ frozen }: HostRoute, sources: readonly MachineSource[]): Health {
+/**
+ * @param sources the preferred source first.
+ * @param lastSeen the time of the host's newest data, in Unix seconds.
+ */
+export function useHealth(
+  { frozen }: HostRoute,
+  sources: readonly MachineSource[],
+  lastSeen = Infinity,
+): Health {
   const query = formatFaultsQuery(sources);
+  const isSilent = lastSeen < Math.min(frozen?.end ?? Infinity, presentSeconds()) - SILENT_SECONDS;
+  const silentSince = isSilent ? lastSeen : undefined;
+  const time = silentSince ?? frozen?.end;
   const { value: faults = [], problem } = usePolled(
-    JSON.stringify([query, frozen?.end]),
+    JSON.stringify([query, time]),
     async (signal) =>
-      query === '' ? [] : parseFaults(await queryInstant(query, frozen?.end, FAULT_SERIES_MAX, signal)),
+      query === '' ? [] : parseFaults(await queryInstant(query, time, FAULT_SERIES_MAX, signal)),
     query === '' || hasEnded(frozen) ? undefined : REFRESH_MS,
   );
   const isUnknown = problem !== undefined;
-  return { charts: listHealthCharts(sources), faults: isUnknown ? [] : faults, isUnknown };
+  return { charts: listHealthCharts(sources), faults: isUnknown ? [] : faults, silentSince, isUnknown };
 }

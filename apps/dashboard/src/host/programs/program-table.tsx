@@ -1,6 +1,6 @@
 /** The programs, services and containers of a host, at the time under the cursor. */
 import type { JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
 import { shownPoint } from '../../chart/shown-point.ts';
 import { topicAttributes } from '../../chart/topic-attributes.ts';
 import { formatValue } from '../../format/units.ts';
@@ -11,6 +11,7 @@ import type { ProgramColumn } from '../host-params.ts';
 import { isResource, readRows, sortRows, type ProgramRow, type ProgramSeries } from './program-rows.ts';
 import { RESOURCE_OF_TOPIC, RESOURCE_UNITS } from './resources.ts';
 import { TimeSlider } from './time-slider.tsx';
+import { useViewFlag } from '../../shell/use-view-option.ts';
 import './programs.css';
 
 const FIRST_ROWS = 10;
@@ -33,10 +34,9 @@ export interface ProgramTableProps {
 }
 
 export function ProgramTable({ route, series, reader, span }: ProgramTableProps): JSX.Element {
-  const [reversed, setReversed] = useState<ProgramColumn>();
-  const [showsAll, setShowsAll] = useState(false);
+  const [showsAll, setShowsAll] = useViewFlag('all.programs');
   const order = route.sort ?? (route.chart && RESOURCE_OF_TOPIC[route.chart]) ?? 'cpu';
-  const isReversed = reversed === order;
+  const isReversed = route.options?.['reverse']?.[0] === order;
   const direction = isResource(order) === isReversed ? 'ascending' : 'descending';
   const at = shownPoint(reader, span);
   const rows = sortRows(readRows(series, reader.window, at), order, isReversed);
@@ -46,8 +46,8 @@ export function ProgramTable({ route, series, reader, span }: ProgramTableProps)
   mostRows.current = Math.max(mostRows.current, rows.length);
   const reservedRows = showsAll ? mostRows.current : Math.min(FIRST_ROWS, mostRows.current);
   const sortBy = (column: ProgramColumn): void => {
-    setReversed(column === order && !isReversed ? column : undefined);
-    navigate({ ...route, sort: column }, 'replace');
+    const reverse = column === order && !isReversed ? [column] : [];
+    navigate({ ...route, sort: column, options: { ...route.options, reverse } }, 'replace');
   };
   return (
     <section class="card programs" aria-labelledby="programs-title" {...topicAttributes('programs')}>
