@@ -48,7 +48,7 @@ async function recordSystem(server: TestServer): Promise<void> {
     brokers: [url],
     gateway: url,
     configSync: url,
-    credentials: { tokenFile } as never,
+    credentials: { tokenFile },
     receiversFile: '',
     skipsUnsupportedJobs: false,
     agent: '',
