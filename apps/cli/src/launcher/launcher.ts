@@ -15,6 +15,7 @@ import {
   checkCopy,
   checkRestore,
   checkServers,
+  checkUnsavedReceivers,
   createWatchedFiles,
   describeConversion,
   describeForgotten,
@@ -37,6 +38,7 @@ import {
   recordListeners,
   recordSingle,
   recordStart,
+  recoverListenFlags,
   Supervisor,
   targetsFileIn,
   type GetJson,
@@ -68,6 +70,8 @@ const PARENT_CHECK_MS = 500;
 export async function launch(invocation: Invocation): Promise<void> {
   // The system keeps running when the reader of its output leaves (`| head`, a closed terminal).
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  // Every user of the machine can read a command line, and a URL may be a secret. The title overwrites it.
+  if (invocation.args.some((arg) => arg.includes('://'))) process.title = 'ringwatch start';
   trustMachineCas();
   const parent = process.ppid;
   const { bundle } = invocation;
@@ -180,7 +184,10 @@ function readOptions({ command, args, bundle }: Invocation): StartOptions {
   const env = Object.fromEntries(APP_VARIABLES.map((name) => [name, process.env[name]]));
   try {
     const options = parseStartOptions(args, env, process.cwd());
-    if (typeof options === 'object') return options;
+    if (typeof options === 'object') {
+      checkUnsavedReceivers(options);
+      return parseStartOptions([...args, ...recoverListenFlags(options)], env, process.cwd()) as StartOptions;
+    }
     console.log(options === 'help' ? usage : describeBuild('ringwatch'));
   } catch (error) {
     const [synopsis] = usage.split('\n');

@@ -94,7 +94,10 @@ async function findExposed(...secrets: readonly string[]): Promise<string[]> {
   const { status, output } = nobody.run('sh', '-c', probe, 'sh', ...all);
   expect(status).toBe(0);
   const { apps, others } = await processesBelow(system.pid);
-  const commandLines = nobody.run('cat', ...[...apps, ...others].map((pid) => `/proc/${pid}/cmdline`)).output;
+  const commandLines = nobody.run(
+    'cat',
+    ...[system.pid, ...apps, ...others].map((pid) => `/proc/${pid}/cmdline`),
+  ).output;
   expect(commandLines).toContain('main.js');
   return [...output.split('\n').filter(Boolean), ...secrets.filter((one) => commandLines.includes(one))];
 }

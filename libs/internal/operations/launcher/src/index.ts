@@ -7,7 +7,7 @@ export {
   readBrokerId,
   readsEmbedded,
 } from './folder/data-folder.ts';
-export { describeForgotten, readLastStart } from './folder/last-start.ts';
+export { checkUnsavedReceivers, describeForgotten, readLastStart } from './folder/last-start.ts';
 export { recordStart } from './folder/record-start.ts';
 export {
   adoptRecoveryKey,
@@ -31,6 +31,7 @@ export { recordSingle } from './folder/single-marker.ts';
 export { checkRestore } from './folder/unfinished-restore.ts';
 export { createWatchedFiles, receiversFileIn, targetsFileIn } from './folder/watched-files.ts';
 export { formatAdvertise } from './listen/listen-option.ts';
+export { recoverListenFlags } from './listen/former-listen.ts';
 export { readListenRecord } from './listen/listen-record.ts';
 export { getJson, type GetJson } from './local-json.ts';
 export { standardBrokerPorts } from './ports.ts';

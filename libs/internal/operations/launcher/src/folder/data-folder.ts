@@ -69,7 +69,10 @@ export async function migrationRefusal(folder: string): Promise<string | undefin
 /** @param detail the detail of the fault `store_locked`. */
 export function describeLockedFolder(folder: string, detail: string): string {
   const holder = /process \d+[\w ]*$/.exec(detail)?.[0] ?? 'another process';
-  return `${folder} is in use by ${holder}. Stop that process, or choose another folder with --data DIR.`;
+  return (
+    `${folder} is in use by ${holder}, or was copied from a folder that it uses. ` +
+    'Stop that process, or choose another folder with --data DIR. Copy a folder only while it is stopped.'
+  );
 }
 
 /** Returns the message for a folder on which another system runs, or undefined. */

@@ -12,6 +12,7 @@ import { readClusterId } from './data-folder.ts';
 const FILE = 'last-start.json';
 const FORMAT = 1;
 const WARNED_ELSEWHERE = ['redis', 'consul', 'listen'];
+const NOTIFYING = ['webhook-url', 'alertmanager-url', 'receivers'];
 
 /** The servers are addresses without credentials. */
 export interface LastStart extends Partial<Pick<StartOptions, 'redis' | 'configRedis' | 'consul'>> {
@@ -70,4 +71,17 @@ export function describeForgotten({ data, named = [] }: StartOptions): string | 
   if (lacking.length === 0) return undefined;
   const names = lacking.map(formatSettingName).join(', ');
   return `an earlier start had ${names}, which this start lacks; to keep a setting, start with it once`;
+}
+
+/** @throws an error with the remedy if this start would end notifications that the last start has sent. */
+export function checkUnsavedReceivers({ data, named = [] }: StartOptions): void {
+  const { unsaved = [] } = readLastStart(data) ?? {};
+  const lacking = unsaved.filter((name) => NOTIFYING.includes(name) && !named.includes(name));
+  if (lacking.length === 0) return;
+  const names = lacking.map(formatSettingName).join(', ');
+  const unset = lacking.map((name) => `--unset ${name}`).join(' ');
+  throw new Error(
+    `cannot start without ${names}: the last start sent alerts there, and its release did not save that. ` +
+      `Start once with the setting, or with ${unset}`,
+  );
 }

@@ -5,7 +5,18 @@ import { quoteShell } from '@ringwatch/kernel/text';
 import { formatAdvertise } from './listen-option.ts';
 import { findMove, readListenRecord } from './listen-record.ts';
 import type { Endpoints } from '../endpoints.ts';
+import { readLastStart } from '../folder/last-start.ts';
 import type { StartOptions } from '../start-options.ts';
+
+/** Returns the flags that repeat a `--listen` which the last start did not save, and this start omits. */
+export function recoverListenFlags({ data, named = [] }: StartOptions): string[] {
+  const { unsaved = [] } = readLastStart(data) ?? {};
+  const former = readListenRecord(data);
+  if (former === undefined || !unsaved.includes('listen') || named.includes('listen')) return [];
+  const advertised = formatAdvertise(former);
+  const hasAdvertise = advertised !== former.address && !named.includes('advertise');
+  return ['--listen', former.address, ...(hasAdvertise ? ['--advertise', advertised] : [])];
+}
 
 /** Returns the value of `--former-listen` for the brokers and the gateway, if the folder has had the flag. */
 export function describeFormerListen(

@@ -7,6 +7,7 @@
  * 3. When the launcher is killed, the apps stop by themselves (`launcher-watch.ts`).
  * 4. The servers of `--with-services` stop last, so that the brokers can flush to Redis.
  */
+import { existsSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { EXIT } from '@ringwatch/operator-client';
 import type { AppLog } from './app-log.ts';
@@ -18,6 +19,7 @@ import { StartDeadline } from './start-deadline.ts';
 import type { PlannedApp } from './system-plan.ts';
 
 const START_MS = 60_000;
+const FULL_DISK_BYTES = 16 * 1024 * 1024;
 /** For each app of a process. An app's own deadline of 20 s comes first, so that it can log the cause. */
 const STOP_MS = 25_000;
 
@@ -114,6 +116,8 @@ export class Supervisor {
     console.error(
       `ringwatch: ${app.name} exited unexpectedly (${how}); see ${join(this.#data, app.name)}.log`,
     );
+    if (isDiskFull(this.#data))
+      console.error(`ringwatch: the disk of ${this.#data} is full; free some space, and start again`);
     const alive = this.#brokers.filter(({ child }) => child.exitCode === null && child.signalCode === null);
     if (this.#brokers.includes(app) && alive.length > this.#brokers.length / 2) return;
     void this.stop(EXIT.failed);
@@ -148,4 +152,10 @@ async function stopApp({ name, child, logs, ended }: AppProcess): Promise<void> 
   }, stopMs);
   await ended;
   clearTimeout(killer);
+}
+
+function isDiskFull(folder: string): boolean {
+  if (!existsSync(folder)) return false;
+  const { bavail, bsize } = statfsSync(folder);
+  return bavail * bsize < FULL_DISK_BYTES;
 }

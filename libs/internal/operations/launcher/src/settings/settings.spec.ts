@@ -2,7 +2,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { describeForgotten, writeLastStart } from '../folder/last-start.ts';
+import { checkUnsavedReceivers, describeForgotten, writeLastStart } from '../folder/last-start.ts';
+import { recoverListenFlags } from '../listen/former-listen.ts';
+import { writeListenRecord } from '../listen/listen-record.ts';
 import { parseStartOptions, type StartOptions } from '../start-options.ts';
 import { saveSettings } from './save-settings.ts';
 
@@ -104,6 +106,18 @@ test('the first start after an upgrade names the unsaved settings that it lacks'
   expect(describeForgotten(parse(['--unset=webhook-url'], { RINGWATCH_RETAINED_MS: '2h' }))).toBeUndefined();
   await writeLastStart(parse());
   expect(describeForgotten(parse())).toBeUndefined();
+});
+
+test('the first start after an upgrade keeps --listen, and needs the unsaved receivers', async () => {
+  const { data, parse } = createFolder();
+  const record = { format: 1, unsaved: ['listen', 'advertise', 'webhook-url'] };
+  writeFileSync(join(data, 'last-start.json'), JSON.stringify(record));
+  await writeListenRecord(data, { address: '0.0.0.0', publicHost: 'm1.example', ports: {} });
+  expect(recoverListenFlags(parse())).toEqual(['--listen', '0.0.0.0', '--advertise', 'm1.example']);
+  expect(recoverListenFlags(parse(['--unset=listen']))).toEqual([]);
+  expect(() => checkUnsavedReceivers(parse())).toThrow('or with --unset webhook-url');
+  expect(() => checkUnsavedReceivers(parse(['--unset=webhook-url']))).not.toThrow();
+  expect(() => checkUnsavedReceivers(parse(['--webhook-url=http://w']))).not.toThrow();
 });
 
 test('a variable that names a file is saved with an absolute path', () => {
