@@ -72,6 +72,8 @@ export interface ProcessMetric {
 export interface ProcessMeasure {
   readonly title: string;
   readonly unit: string;
+  /** Combines the gauges of processes that have no `instance` of their own. Default: `sum`. */
+  readonly aggregation?: 'max';
   readonly metrics: readonly ProcessMetric[];
 }
 
@@ -117,6 +119,7 @@ export const PROCESS_MEASURES: readonly ProcessMeasure[] = [
   {
     title: 'Event loop lag, p99',
     unit: 's',
+    aggregation: 'max',
     metrics: gauges('nodejs_eventloop_lag_p99_seconds', 'nodejs_eventloop_delay_p99_seconds'),
   },
   { title: 'Goroutines', unit: 'short', metrics: gauges('go_goroutines', 'go_goroutine_count') },

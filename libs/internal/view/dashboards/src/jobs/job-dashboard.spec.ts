@@ -157,15 +157,10 @@ const NATIVE_TIMERS = byStatus('code', '200 404 500', (labels, rate) => [
 ]);
 
 test.each([
-  ['alone', [], 0],
-  ['that ended an hour ago', [], 3_600],
-  [
-    'beside its classic form',
-    byStatus('code', '200 404 500', (labels, rate) => timer(HTTP_TIMER, { ...labels, route: '/' }, rate)),
-    0,
-  ],
-])('a native histogram %s gives the rate, errors and latency', async (_, classic, laterSeconds) => {
-  const { dashboard, results } = await generate([...NATIVE_TIMERS, ...classic], 'api', laterSeconds);
+  ['alone', 0],
+  ['that ended an hour ago', 3_600],
+])('a native histogram %s gives the rate, errors and latency', async (_, laterSeconds) => {
+  const { dashboard, results } = await generate(NATIVE_TIMERS, 'api', laterSeconds);
   expect(results).toMatchObject({
     Requests: [10],
     Errors: [0.1],
@@ -175,6 +170,37 @@ test.each([
   });
   expect(rowTitles(dashboard)).toEqual(['HTTP requests', 'Targets']);
   expect(dashboard.variables![1]!.expr).toBe(`${HTTP_TIMER}{job="$job"}`);
+});
+
+test('a histogram that is sent in both forms counts once', async () => {
+  const classic = byStatus('code', '200 404 500', (labels, rate) =>
+    timer(HTTP_TIMER, { ...labels, route: '/' }, rate),
+  );
+  const { results } = await generate([...NATIVE_TIMERS, ...classic]);
+  expect(results).toMatchObject({
+    Requests: [10],
+    Errors: [0.1],
+    'Busiest operations': [10, 0.1, 0.29, 0.29],
+  });
+});
+
+test('instances with native and with classic histograms each have their latency', async () => {
+  const slow = (family: string): Counter[] =>
+    timer(family, { instance: 'old:80' }, 9).map(([name, labels, rate]) => {
+      const le = { '0.1': '1', '0.3': '3' }[labels['le'] ?? ''];
+      return [name, le === undefined ? labels : { ...labels, le }, rate];
+    });
+  const { dashboard, results } = await generate(
+    [HTTP_TIMER, 'wait_seconds'].flatMap((family): Counter[] => [[family, {}, 1, 'native'], ...slow(family)]),
+  );
+  expect(results).toMatchObject({
+    Requests: [10],
+    'p95 latency, native': [0.29],
+    'p95 latency, classic': [2.9],
+    Latency: [0.2, 2, 0.29, 2.9, 0.298, 2.98],
+    'p95 of wait_seconds': [0.29, 2.9],
+  });
+  expect(dashboard.variables![1]!.expr).toBe(`{__name__=~"${HTTP_TIMER}|${HTTP_TIMER}_count", job="$job"}`);
 });
 
 test('the samples tell native histograms and deltas from gauges', async () => {

@@ -21,7 +21,7 @@ import {
   type Requests,
   type Timer,
 } from './job-profile.ts';
-import { JobQueries, sumOf } from './job-queries.ts';
+import { JobQueries } from './job-queries.ts';
 import { hasMachines, machinesRow } from './machines-row.ts';
 
 export const INSTANCE_VARIABLE = 'instance';
@@ -42,10 +42,8 @@ const MATCHERS = ['job="$job"', `instance=~"$${INSTANCE_VARIABLE}"`];
 const RATE_WINDOW = '$__rate_interval';
 
 export function buildJobDashboard(profile: JobProfile): Dashboard {
-  const { job, metrics, kinds, requests } = profile;
+  const { job } = profile;
   const rows = listRows(profile).filter(({ panels }) => panels.length > 0);
-  // Listing the instances of one metric reads less than listing those of the whole job.
-  const listed = metrics.has('up') ? 'up' : storedNameOf(requests[0]?.counter ?? '', kinds);
   return {
     title: `Job ${job.slice(0, TITLE_LENGTH_MAX).toWellFormed()}`,
     tags: ['job'],
@@ -56,7 +54,7 @@ export function buildJobDashboard(profile: JobProfile): Dashboard {
         label: 'Instance',
         type: 'label',
         labelName: 'instance',
-        expr: `${listed}{job="$job"}`,
+        expr: selectInstances(profile),
         multiple: true,
         all: true,
         allValue: '.*',
@@ -64,6 +62,14 @@ export function buildJobDashboard(profile: JobProfile): Dashboard {
     ],
     rows,
   };
+}
+
+/** Listing the instances of one metric reads less than listing those of the whole job. */
+function selectInstances({ stored, kinds, requests }: JobProfile): string {
+  const counter = stored.has('up') ? 'up' : (requests[0]?.counter ?? '');
+  const name = storedNameOf(counter, kinds);
+  const hasBothKinds = name !== counter && stored.has(counter);
+  return hasBothKinds ? `{__name__=~"${name}|${counter}", job="$job"}` : `${name}{job="$job"}`;
 }
 
 function listRows(profile: JobProfile): Row[] {
@@ -115,10 +121,11 @@ function requestsRow(requests: Requests, queries: JobQueries): Row {
 
 function latencyQueries({ family, hasBuckets }: Timer, queries: JobQueries): PanelQuery[] {
   if (!hasBuckets) return [{ expr: queries.mean(family), legend: 'mean' }];
-  return QUANTILES.map((quantile) => ({
-    expr: queries.quantile(family, quantile),
-    legend: `p${quantile * 100}`,
-  }));
+  return QUANTILES.flatMap((quantile) =>
+    queries
+      .quantiles(family, quantile)
+      .map(({ expr, suffix }) => ({ expr, legend: `p${quantile * 100}${suffix}` })),
+  );
 }
 
 function operationTables(requests: Requests, queries: JobQueries): UnplacedPanel[] {
@@ -160,13 +167,13 @@ function stateColumn(metrics: JobProfile['metrics'], queries: JobQueries): Colum
 }
 
 function processRow({ metrics }: JobProfile, queries: JobQueries): Row {
-  const charts = PROCESS_MEASURES.flatMap(({ title, unit, metrics: candidates }) => {
+  const charts = PROCESS_MEASURES.flatMap(({ title, unit, aggregation = 'sum', metrics: candidates }) => {
     const found = candidates.find(({ name }) => metrics.has(name));
     if (found === undefined) return [];
     const { name, isCounter, matchers = [] } = found;
     const expr = isCounter
       ? queries.rate(name, BY_INSTANCE, ...matchers)
-      : sumOf(queries.select(name, ...matchers), BY_INSTANCE);
+      : `${aggregation} by (instance) (${queries.select(name, ...matchers)})`;
     return [chart(title, unit, [{ expr, legend: '{{instance}}' }])];
   });
   return { title: 'Process', panels: placeCharts(charts, HEIGHT.chart) };
@@ -191,7 +198,9 @@ function metricChart(name: string, { metrics, kinds }: JobProfile, queries: JobQ
   if (metrics.has(`${name}_sum`) && metrics.has(`${name}_count`)) {
     if (!metrics.has(`${name}_bucket`))
       return chart(`Mean of ${name}`, unit, perInstance(queries.mean(name, BY_INSTANCE)));
-    return chart(`p95 of ${name}`, unit, perInstance(queries.quantile(name, 0.95, BY_INSTANCE)));
+    const quantiles = queries.quantiles(name, 0.95, BY_INSTANCE);
+    const lines = quantiles.map(({ expr, suffix }) => ({ expr, legend: `{{instance}}${suffix}` }));
+    return chart(`p95 of ${name}`, unit, lines);
   }
   const isCounted = name.endsWith('_total') || kinds.get(name) === 'delta';
   if (!isCounted) return chart(name, unit, [{ expr: queries.select(name) }]);

@@ -8,6 +8,12 @@ export interface Figure {
   readonly unit: 'reqps' | 'percentunit' | 's' | 'ms';
 }
 
+interface QuantileQuery {
+  readonly expr: string;
+  /** Names the kind of histogram in a title or a legend. Empty if the job has only one kind. */
+  readonly suffix: string;
+}
+
 const TYPICAL_QUANTILE = 0.95;
 
 export class JobQueries {
@@ -48,22 +54,30 @@ export class JobQueries {
     return `(${errors} or 0 * ${all}) / (${all} > 0)`;
   }
 
-  /** The comparison removes the NaN of a time without observations. */
-  quantile(family: string, quantile: number, by: readonly string[] = []): string {
+  /**
+   * Returns one query for each kind of histogram that the job has, because PromQL cannot add native buckets
+   * to classic ones. The comparison removes the NaN of a time without observations.
+   */
+  quantiles(family: string, quantile: number, by: readonly string[] = []): QuantileQuery[] {
     const { kinds, stored } = this.profile;
-    const sums: string[] = [];
-    if (kinds.get(family) === 'histogram') sums.push(sumOf(this.#seriesRate(family), by));
-    if (stored.has(`${family}_bucket`)) sums.push(sumOf(this.#seriesRate(`${family}_bucket`), ['le', ...by]));
-    return sums.map((sum) => `histogram_quantile(${quantile}, ${sum}) >= 0`).join(' or ');
+    const sums = new Map<string, string>();
+    if (kinds.get(family) === 'histogram') sums.set('native', sumOf(this.#seriesRate(family), by));
+    if (stored.has(`${family}_bucket`))
+      sums.set('classic', sumOf(this.#seriesRate(`${family}_bucket`), ['le', ...by]));
+    return Array.from(sums, ([kind, sum]) => ({
+      expr: `histogram_quantile(${quantile}, ${sum}) >= 0`,
+      suffix: sums.size > 1 ? `, ${kind}` : '',
+    }));
   }
 
   mean(family: string, by: readonly string[] = []): string {
     return `${this.rate(`${family}_sum`, by)} / (${this.rate(`${family}_count`, by)} > 0)`;
   }
 
-  latency({ family, hasBuckets, unit }: Timer, by: readonly string[] = []): Figure {
-    if (hasBuckets) return { title: 'p95 latency', expr: this.quantile(family, TYPICAL_QUANTILE, by), unit };
-    return { title: 'Mean latency', expr: this.mean(family, by), unit };
+  latencies({ family, hasBuckets, unit }: Timer, by: readonly string[] = []): Figure[] {
+    if (!hasBuckets) return [{ title: 'Mean latency', expr: this.mean(family, by), unit }];
+    const queries = this.quantiles(family, TYPICAL_QUANTILE, by);
+    return queries.map(({ expr, suffix }) => ({ title: `p95 latency${suffix}`, expr, unit }));
   }
 
   /** Returns the request rate, and the error share and the latency if the job has them. */
@@ -71,12 +85,12 @@ export class JobQueries {
     const figures: Figure[] = [{ title: 'Requests', expr: this.rate(requests.counter, by), unit: 'reqps' }];
     const errors = this.errorShare(requests, by);
     if (errors !== undefined) figures.push({ title: 'Errors', expr: errors, unit: 'percentunit' });
-    if (requests.timer !== undefined) figures.push(this.latency(requests.timer, by));
+    if (requests.timer !== undefined) figures.push(...this.latencies(requests.timer, by));
     return figures;
   }
 }
 
-export function sumOf(expr: string, by: readonly string[]): string {
+function sumOf(expr: string, by: readonly string[]): string {
   return by.length === 0 ? `sum(${expr})` : `sum by (${by.join(', ')}) (${expr})`;
 }
 
