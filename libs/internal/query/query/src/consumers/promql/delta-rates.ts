@@ -1,17 +1,19 @@
 /**
- * Computes `rate` and `increase` of delta series, whose increase is the sum of the samples in the range. The
- * results are no deltas, so they lose the label that marks one.
+ * Computes `rate` and `increase` of delta series from the sum of the samples in the range. The results are no
+ * deltas, so they lose the label that marks one.
  */
 import { evaluate, parse, type Series } from '@ringwatch/promql';
-import { withLabels, type RangeReduction } from '@ringwatch/promql/internal';
+import { withLabels, withoutMarkers, type RangeReduction } from '@ringwatch/promql/internal';
 import { addHistograms, scaleHistogram, type Histogram } from '@ringwatch/promql/internal/histograms';
 import { DELTA, TEMPORALITY_LABEL, withoutLabel } from '@ringwatch/samples';
 import { bytesOfSeries, type KeyedSeries } from '../../model/rolled-series.ts';
 import { requireSamples } from '../../select/exact-samples.ts';
+import { select } from '../../select/select.ts';
 import type { WarningSink } from '../../select/warnings.ts';
 import { createBatch, type Batch } from '../../sources/batch.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { SeriesRequest } from '../../sources/source.ts';
+import { findCoverageFactor, LOOKBEHIND_MS, needsLookbehind, sliceTimes } from './delta-coverage.ts';
 import { reduceRollups } from './reduce-rollups.ts';
 
 /** Beyond this size, the oldest results no longer wait for a cumulative series with their labels. */
@@ -45,8 +47,10 @@ export class DeltaRates {
     if (batch.host.hostId !== this.#hostId) for (const result of this.release()) results.push(result);
     this.#hostId = batch.host.hostId;
     const others: KeyedSeries[] = [];
+    let longer: Promise<Map<string, Float64Array>> | undefined;
+    const readLonger = async (key: string) => (await (longer ??= this.#readWithLookbehind(batch))).get(key);
     for (const series of batch.series) {
-      if (isDelta(series)) await this.#hold(series);
+      if (isDelta(series)) await this.#hold(series, readLonger);
       else if (!this.#held.has(series.key)) others.push(series);
       else results.push(addSeries(this.#remove(series.key), await this.#reduce(series, name)));
       for (const result of this.release(HELD_BYTES_MAX)) results.push(result);
@@ -62,19 +66,56 @@ export class DeltaRates {
     }
   }
 
-  async #hold(series: KeyedSeries): Promise<void> {
+  async #hold(
+    series: KeyedSeries,
+    readLonger: (key: string) => Promise<Float64Array | undefined>,
+  ): Promise<void> {
     const sums = await this.#reduce(series, 'sum_over_time');
     if (sums === undefined) return;
-    const seconds = this.reduction.function === 'rate' ? this.reduction.rangeMs / 1_000 : 1;
+    const { rangeMs } = this.reduction;
+    const seconds = this.reduction.function === 'rate' ? rangeMs / 1_000 : 1;
+    const { timestamps } = withoutMarkers(series);
+    const divisors: number[] = [];
+    for (const endMs of sums.timestamps) {
+      const startMs = endMs - rangeMs;
+      const inRange = sliceTimes(timestamps, startMs, endMs);
+      const longer = needsLookbehind(inRange, rangeMs) ? await readLonger(series.key) : undefined;
+      const timesMs = longer === undefined ? inRange : sliceTimes(longer, startMs - LOOKBEHIND_MS, endMs);
+      divisors.push(seconds / findCoverageFactor(timesMs, startMs, endMs));
+    }
     const result: Series = {
       labels: withLabels(series.labels, [[TEMPORALITY_LABEL, undefined]]),
       timestamps: sums.timestamps,
-      values: sums.values.map((sum) => sum / seconds),
-      histograms: sums.histograms?.map((sum) => sum && toGauge(scaleHistogram(sum, 1 / seconds))),
+      values: sums.values.map((sum, i) => sum / (divisors[i] as number)),
+      histograms: sums.histograms?.map(
+        (sum, i) => sum && toGauge(scaleHistogram(sum, 1 / (divisors[i] as number))),
+      ),
       isReduced: true,
     };
     this.#held.set(withoutLabel(series.key, TEMPORALITY_LABEL).replace(/\{$/, ''), result);
     this.#heldBytes += bytesOfSeries(result);
+  }
+
+  /** Returns the timestamps of a batch's deltas by key, including those shortly before each range. */
+  async #readWithLookbehind(batch: Batch): Promise<Map<string, Float64Array>> {
+    const { matchers, scope, startMs, endMs, steps } = this.request;
+    const widthMs = this.reduction.rangeMs + LOOKBEHIND_MS;
+    const selection = select(this.context, {
+      matchers: [...matchers, { name: TEMPORALITY_LABEL, type: '=', value: DELTA }],
+      origin: 'imported',
+      scope,
+      hostIds: [batch.host.hostId],
+      startMs: startMs - LOOKBEHIND_MS,
+      endMs,
+      steps: steps !== undefined && steps.everyMs > widthMs ? { ...steps, widthMs } : undefined,
+      ignoresExpiry: true,
+    });
+    const keys = new Set(batch.series.map(({ key }) => key));
+    const timesMs = new Map<string, Float64Array>();
+    for await (const batches of selection)
+      for (const series of batches.flatMap((one) => one.series))
+        if (keys.has(series.key)) timesMs.set(series.key, withoutMarkers(series).timestamps.slice());
+    return timesMs;
   }
 
   #remove(key: string): Series {

@@ -297,6 +297,36 @@ describe.each(listStores())('deltas on $name', ({ url }) => {
       expect((await query(thread, 'increase(jobs_total[4h])', at(5))).values).toEqual([720]);
   });
 
+  test('the rate of steady deltas is right for any range, in every tier', async () => {
+    const { bench, at, seal } = await open(url);
+    const times = Array.from({ length: 3 * 360 }, (_, i) => at(0) + i * 10_000 + 3_000);
+    const named = (name: string) => ({ __name__: name, ...DELTA, ...TARGET });
+    await send(bench, [
+      { labels: named('jobs_total'), samples: times.map((ms) => [ms, 100]) },
+      { labels: named('size'), samples: times.map((ms) => [ms, histogramOf({ 1: 100 })]) },
+    ]);
+    const check = async (thread: QueryThread) => {
+      for (const seconds of [10, 15, 25, 135, 3_615]) {
+        for (const expression of [
+          `sum(rate(jobs_total[${seconds}s]))`,
+          `increase(jobs_total[${seconds}s]) / ${seconds}`,
+          `histogram_count(rate(size[${seconds}s]))`,
+        ]) {
+          const { result, warnings } = await query(thread, expression, at(1.5), at(2.5), 307_000);
+          const errors = result[0]!.values.map(([, value]) => Math.abs(Number(value) / 10 - 1));
+          expect(errors, expression).toHaveLength(12);
+          expect(Math.max(...errors), expression).toBeLessThan(0.01);
+          expect(warnings).toEqual([]);
+        }
+      }
+    };
+    await check(bench.thread());
+    await bench.settle();
+    await check(bench.thread());
+    await check(new PushingCluster(bench).threadOf('a'));
+    if (url === undefined) await check(await seal());
+  });
+
   test.each([TARGET, {}])('a counter that changes its temporality has one increase: %j', async (target) => {
     const { bench, at } = await open(url);
     const labels = { __name__: 'jobs_total', ...target };
