@@ -923,11 +923,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Distinct OTLP resources of sender {{ $labels.sender }} write the same series, such as {{
+          summary: Several OTLP processes of sender {{ $labels.sender }} write the same series, such as {{
             $labels.metric }}
-          description: Their values are mixed or lost. Give each process its own service.instance.id. If the responses
-            and the broker's log name attributes that differ, you can instead add one of them to
-            promoteResourceAttributes in brokers/settings.
+          description: Their totals are mixed, because their resources do not tell them apart. Give each process its own
+            service.instance.id.
       - alert: RingwatchSenderRejected
         expr: time() - max by (job, sender, reason)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason!~"series_budget|schemas_full|native_histogram|delta|resource_collision"}[1m]))

@@ -132,15 +132,7 @@ export const brokerSettings = z
     }),
     promoteResourceAttributes: z.array(attributeName).max(100).optional().meta({
       description: 'OTLP resource attributes that become labels of every series of their resource',
-      defaultText: 'none, apart from host.name',
-    }),
-    otlpCountFromStartTime: z.boolean().optional().meta({
-      description: 'Cumulative OTLP counters and histograms get a sample of 0 at their start time',
-      defaultText: 'false',
-    }),
-    otlpKeepReplacedAttributes: z.boolean().optional().meta({
-      description: 'An OTLP attribute that job, instance, le or quantile replaces is kept as exported_NAME',
-      defaultText: 'false',
+      defaultText: 'none',
     }),
     histogramSchemaMax: z.number().int().min(-4).max(8).optional().meta({
       description: 'The finest schema of a stored native histogram. Brokers merge the buckets of finer ones',
@@ -407,7 +399,17 @@ export function checkValue(family: Family, value: unknown): string {
 
 /** Returns the violations of the schema of `family`. */
 export function schemaIssues(family: Family, value: unknown): readonly z.core.$ZodIssue[] {
-  return SCHEMAS[family].safeParse(value, { error: describeIssue }).error?.issues ?? [];
+  const current = omitRemovedFields(family, value);
+  return SCHEMAS[family].safeParse(current, { error: describeIssue }).error?.issues ?? [];
+}
+
+/** Stored documents, histories and backups of 0.5.0 may have these settings. They have no effect. */
+const REMOVED_SETTINGS = ['otlpCountFromStartTime', 'otlpKeepReplacedAttributes'];
+
+export function omitRemovedFields(family: Family, value: unknown): unknown {
+  if (family !== 'brokers' || typeof value !== 'object' || value === null) return value;
+  if (!REMOVED_SETTINGS.some((field) => Object.hasOwn(value, field))) return value;
+  return Object.fromEntries(Object.entries(value).filter(([field]) => !REMOVED_SETTINGS.includes(field)));
 }
 
 /** Returns undefined to keep Zod's message. */

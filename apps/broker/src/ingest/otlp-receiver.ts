@@ -2,7 +2,7 @@
 import type { ControlGroup } from '@ringwatch/cluster-node';
 import { QueryRequest } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
-import { OtlpReceiver, type SeriesRange } from '@ringwatch/otlp';
+import { OtlpReceiver, type SampleSelection, type SeriesRange } from '@ringwatch/otlp';
 import type { QueryThread } from '@ringwatch/query';
 import type { SampleLine } from '@ringwatch/samples';
 import type { SettingsHolder } from '../settings.ts';
@@ -26,7 +26,6 @@ export function createOtlpReceiver(parts: OtlpParts): OtlpReceiver {
     settings: () => ({
       promotedKeys: settings.promoteResourceAttributes,
       histogramLimits: settings.histogramLimits,
-      ...settings.otlpOptions,
     }),
     acceptsTime: (hostId, timeMs) => {
       const { pastMaxMs, futureMaxMs } = settings.current.limits;
@@ -35,6 +34,7 @@ export function createOtlpReceiver(parts: OtlpParts): OtlpReceiver {
       if (-ageMs > futureMaxMs || checkedAgeMs > pastMaxMs) return false;
       return checkedAgeMs <= settings.keptMsMin || checkedAgeMs <= settings.keptMsOf(hostId);
     },
+    readSamples: (selection) => readSamples(readPath.thread, selection),
     // A single broker receives all processes itself.
     readValues: async (range) => (control.state.members.size > 1 ? readValues(readPath.thread, range) : []),
   });
@@ -42,21 +42,26 @@ export function createOtlpReceiver(parts: OtlpParts): OtlpReceiver {
 
 async function readValues(thread: QueryThread, range: SeriesRange): Promise<number[]> {
   const { hostId, key, afterMs, untilMs } = range;
+  const lines = await readSamples(thread, { hostId, selector: key, startMs: afterMs + 1, endMs: untilMs });
+  const values = lines.flatMap((line) => (line.series === key ? line.values : []));
+  return values.filter((value) => typeof value === 'number');
+}
+
+async function readSamples(thread: QueryThread, selection: SampleSelection): Promise<SampleLine[]> {
+  const { hostId, selector, startMs, endMs } = selection;
   const request: QueryRequest = {
     ...QueryRequest.decode(Buffer.alloc(0)),
     kind: 'samples',
     name: hostId,
-    selectors: [key],
-    startMs: afterMs + 1,
-    endMs: untilMs,
+    selectors: [selector],
+    startMs,
+    endMs,
   };
   try {
     const { data } = await thread.run('prometheus', request, AbortSignal.timeout(READ_TIMEOUT_MS));
-    const lines = JSON.parse(Buffer.concat(data).toString()) as SampleLine[];
-    const values = lines.flatMap((line) => (line.series === key ? line.values : []));
-    return values.filter((value) => typeof value === 'number');
+    return JSON.parse(Buffer.concat(data).toString()) as SampleLine[];
   } catch (error) {
-    // The samples are stored, so a failed check must not fail their request.
+    // A failed check must not fail the request.
     if (error instanceof Fault) return [];
     throw error;
   }

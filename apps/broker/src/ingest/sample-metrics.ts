@@ -5,6 +5,7 @@ import type { Metrics } from '@ringwatch/service';
 const UNSUPPORTED_KINDS = ['native_histogram', 'exemplar'] as const;
 /** The values of the label `reason`. They are listed so that each series starts at 0. */
 const REFUSAL_REASONS: ReadonlySet<string> = new Set([
+  'delta_conflict',
   'host_id_invalid',
   'host_not_permitted',
   'host_reserved',
@@ -24,6 +25,7 @@ const REFUSAL_REASONS: ReadonlySet<string> = new Set([
   'other',
 ]);
 const HISTOGRAM_REFUSAL_REASONS: ReadonlySet<string> = new Set([
+  'delta_conflict',
   'histogram_invalid',
   'histogram_too_large',
   'series_budget',

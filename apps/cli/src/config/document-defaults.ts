@@ -70,8 +70,6 @@ function defaultsOf(
         ...withDefaultSettings({}),
         dropSeries: [],
         promoteResourceAttributes: [],
-        otlpCountFromStartTime: false,
-        otlpKeepReplacedAttributes: false,
         rollupRetentionMs: ROLLUP_RETENTION_MS,
         histogramSchemaMax: DEFAULT_HISTOGRAM_LIMITS.schemaMax,
         histogramBucketsMax: DEFAULT_HISTOGRAM_LIMITS.bucketsMax,

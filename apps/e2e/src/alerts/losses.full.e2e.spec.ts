@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { askRedis } from '../../../../tools/services/index.mjs';
 import { launchChromium } from '../browser.ts';
-import { exportOfPods } from '../prometheus/pod-resources.ts';
+import { exportOfReplicas } from '../prometheus/pod-resources.ts';
 import { scrape } from '../scrape.ts';
 import { AGENT_ROWS } from './agent-losses.ts';
 import { promql } from './instant-query.ts';
@@ -221,11 +221,11 @@ const ROWS: readonly Row[] = [
     },
   },
   {
-    when: 'OTLP resources collide',
+    when: 'OTLP replicas collide',
     warning: /RingwatchResourcesCollide: .* sender 127\.0\.0\.1 .* such as pod_memory/,
     async provoke(system) {
       await system.start();
-      system.repeat(() => system.post('/v1/metrics', exportOfPods('pod.memory')));
+      system.repeat(() => system.post('/v1/metrics', exportOfReplicas('pod.memory')));
     },
   },
   {

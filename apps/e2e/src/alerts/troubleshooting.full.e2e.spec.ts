@@ -13,7 +13,7 @@ import { configure } from '../chaos/configuration.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { SmallDisk } from '../durability/failing-disk.ts';
 import { SLOW_FAULTS } from '../fleet/slow-faults.ts';
-import { exportOfPods } from '../prometheus/pod-resources.ts';
+import { exportOfReplicas } from '../prometheus/pod-resources.ts';
 import { required } from '../required-server.ts';
 import { ROOT } from '../system.ts';
 import { promql } from './instant-query.ts';
@@ -104,7 +104,7 @@ async function drillSenders(system: WatchedBroker, names: Names): Promise<void> 
   await system.startApp('agent', '--host-id=web-1', brokers, `--prometheus-config=${prometheus}`);
   const ahead = { hostId: 'ahead', timestamp: Date.now() / 1_000 + 3_600, metrics: { load1: 1 } };
   system.repeat(() => system.post('/api/v1/reports', ahead));
-  system.repeat(() => system.post('/v1/metrics', exportOfPods('pod.memory')));
+  system.repeat(() => system.post('/v1/metrics', exportOfReplicas('pod.memory')));
   system.repeat(() => system.write(sample('old', 1_000), sample('many_a'), sample('many_b')));
   await names(/RingwatchSenderRejected: .*timestamp_in_future/);
   await names(/RingwatchSamplesRefused: .*timestamp_too_old/);

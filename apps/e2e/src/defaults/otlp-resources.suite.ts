@@ -1,4 +1,4 @@
-/** OTLP resources that collide, and the guide's command that keeps them apart. */
+/** OTLP resources stay apart by default, and the guide's command promotes further attributes. */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -13,29 +13,29 @@ const WAIT = { timeout: 30_000, interval: 200 };
 const GUIDE = readFileSync(new URL('../../../../docs/guides/opentelemetry.md', import.meta.url), 'utf8');
 const [ASSIGNMENT = ''] = /promoteResourceAttributes=\[[^\]]*\]/.exec(GUIDE) ?? [];
 
-test("pods collide until the guide's command promotes their attributes", async () => {
-  const { broker, configSync, url } = await sharedSystem();
-  const send = async (metric: string) =>
-    (await exchange(`${broker}/v1/metrics`, 'POST', exportOfPods(metric))).body;
-  expect(await send('pod.memory')).toEqual({
-    partialSuccess: {
-      rejectedDataPoints: '0',
-      errorMessage: expect.stringMatching(/"k8s.pod.name", "k8s.pod.uid" .* promoteResourceAttributes/),
-    },
-  });
-  expect(await (await fetch(`${broker}/metrics`)).text()).toMatch(/"resource_collision".*"pod_memory"/);
+async function sendAndQuery(body: object, query: string): Promise<unknown> {
+  const { broker, url } = await sharedSystem();
+  expect((await exchange(`${broker}/v1/metrics`, 'POST', body)).body).toEqual({});
+  return (await exchange(`${url}prometheus/api/v1/query?query=${encodeURIComponent(query)}`)).body['data'];
+}
 
-  const command = ['config', 'set', 'brokers/settings', ASSIGNMENT, `--config-sync=${configSync}`];
-  await promisify(execFile)(process.execPath, [appMain('cli'), ...command]);
-  onTestFinished(() => configure({ http: configSync }, 'brokers/settings'));
-  await expect.poll(() => send('pod.memory'), WAIT).toEqual({});
-  await send('pod.cpu');
-
-  const labels = { __name__: 'pod_cpu', job: 'kubelet', service_name: 'kubelet', cloud_region: 'own' };
+test('pods that differ only in resource attributes have their own series', async () => {
+  const labels = { __name__: 'pod_cpu', job: 'kubelet', cloud_region: 'own', exported_cloud_region: 'eu' };
   const result = [1, 2, 3].map((pod) => ({
     metric: { ...labels, k8s_namespace_name: 'shop', k8s_pod_name: `web-${pod}` },
     value: [expect.any(Number), String(pod)],
   }));
-  const { body } = await exchange(`${url}prometheus/api/v1/query?query=sort(pod_cpu)`);
-  expect(body['data']).toEqual({ resultType: 'vector', result });
+  const data = await sendAndQuery(exportOfPods('pod.cpu'), 'sort(pod_cpu)');
+  expect(data).toEqual({ resultType: 'vector', result });
+});
+
+test("the guide's command promotes the attributes of resources with an instance id", async () => {
+  const { configSync } = await sharedSystem();
+  const command = ['config', 'set', 'brokers/settings', ASSIGNMENT, `--config-sync=${configSync}`];
+  await promisify(execFile)(process.execPath, [appMain('cli'), ...command]);
+  onTestFinished(() => configure({ http: configSync }, 'brokers/settings'));
+  const query = 'pod_memory{instance="pod-2",k8s_pod_name="web-2"}';
+  await expect
+    .poll(() => sendAndQuery(exportOfPods('pod.memory', Date.now(), true), query), WAIT)
+    .toMatchObject({ result: [{ value: [expect.any(Number), '2'] }] });
 });

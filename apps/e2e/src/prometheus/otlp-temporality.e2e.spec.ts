@@ -19,7 +19,6 @@ import {
 import { BrokerQueries } from '@ringwatch/broker-client';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { configure, startConfigSync } from '../chaos/configuration.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { exchange } from '../json-request.ts';
 
@@ -40,14 +39,11 @@ const BATCHES = [[3, 3.001, 7], Array.from({ length: 95 }, () => 100), [0, 5_000
 const RECORDED = { count: 100, sum: 14_513.001 };
 
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-otlp-'));
-let configSync: ChildApp;
 let brokers: readonly ChildApp[];
 let queries: BrokerQueries;
 
 beforeAll(async () => {
-  configSync = await startConfigSync({ folder });
-  const flags = ['--partitions', '2', '--consul-url', configSync.http];
-  ({ brokers } = await BrokerCluster.start(3, folder, flags));
+  ({ brokers } = await BrokerCluster.start(3, folder, ['--partitions', '2']));
   queries = new BrokerQueries({ brokers: brokers.map(({ grpc }) => grpc), deadlineMs: PATIENCE.timeout });
   const gauge = { dataPoints: [{ timeUnixNano: toNanos(Date.now()), asInt: 1 }] };
   for (const i of brokers.keys())
@@ -69,8 +65,13 @@ function toNanos(timeMs: number): string {
 }
 
 /** Sends metrics of the service `shop` to a broker, and returns the response's body. */
-async function post(broker: number, metrics: readonly object[]): Promise<unknown> {
-  const resource = { attributes: [{ key: 'service.name', value: { stringValue: 'shop' } }] };
+async function post(
+  broker: number,
+  metrics: readonly object[],
+  more: Record<string, string> = {},
+): Promise<unknown> {
+  const all = Object.entries({ 'service.name': 'shop', ...more });
+  const resource = { attributes: all.map(([key, stringValue]) => ({ key, value: { stringValue } })) };
   const request = { resourceMetrics: [{ resource, scopeMetrics: [{ metrics }] }] };
   return (await exchange(`${brokerAt(broker).http}/v1/metrics`, 'POST', request)).body;
 }
@@ -152,10 +153,11 @@ test.each(TRANSPORTS)(
     expect(await valueOf(`histogram_sum(${series})`)).toBeCloseTo(RECORDED.sum + 3, 6);
     expect(await valueOf(`resets(${series}[10m])`)).toBe(0);
     expectWithinBucket(await valueOf(`histogram_quantile(0.5, rate(${series}[10m]))`), 100);
-    // The range fits the samples, so that `increase` extrapolates by one millisecond.
+    // The range fits the samples after the zero, so that `increase` extrapolates by one millisecond.
     const response = await queries.query({ expression: `${series}[10m]` });
-    const { result } = response.json() as { result: { histograms: [number, unknown][] }[] };
-    const timesMs = result[0]?.histograms.map(([seconds]) => Math.round(seconds * 1_000)) ?? [];
+    const { result } = response.json() as { result: { histograms: [number, { count: string }][] }[] };
+    const exported = result[0]?.histograms.filter(([, { count }]) => count !== '0') ?? [];
+    const timesMs = exported.map(([seconds]) => Math.round(seconds * 1_000));
     const lastMs = Math.max(...timesMs);
     const spanMs = lastMs - Math.min(...timesMs);
     const perSecond = await valueOf(`histogram_count(rate(${series}[${spanMs + 1}ms]))`, lastMs);
@@ -245,18 +247,88 @@ test.each([
   await expect.poll(exportAndScrape, PATIENCE).toMatch(new RegExp(`"resource_collision".*"${name}_total"`));
 });
 
-test('settings keep a replaced attribute, and count from the start time', async () => {
-  const attributes = [{ key: 'job', value: { stringValue: 'resize' } }];
-  const gauge = { dataPoints: [{ attributes, timeUnixNano: toNanos(Date.now()), asInt: 4 }] };
-  const sendJob = (broker: number) => post(broker, [{ name: 'queued', gauge }]);
-  expect(await sendJob(0)).toEqual({
-    partialSuccess: { rejectedDataPoints: '0', errorMessage: expect.stringContaining('exported_job') },
-  });
-  const settings = { otlpKeepReplacedAttributes: true, otlpCountFromStartTime: true };
-  await configure(configSync, 'brokers/settings', settings);
-  for (const i of brokers.keys()) await expect.poll(() => sendJob(i), PATIENCE).toEqual({});
-  expect(await valueOf('queued{job="shop",exported_job="resize"}')).toBe(4);
+/** A sum, a classic and a native histogram of `count` observations each. */
+function deltasOf(name: string, span: object, count: number): object[] {
+  const totals = { ...span, count, sum: count };
+  const dataOf = (point: object) => ({ aggregationTemporality: WIRE.delta, dataPoints: [point] });
+  const native = { ...totals, positive: { offset: count / 50, bucketCounts: [count] } };
+  return [
+    counterOf(name, WIRE.delta, { ...span, asInt: count }),
+    {
+      name: `${name}.classic`,
+      histogram: dataOf({ ...totals, explicitBounds: [0], bucketCounts: [0, count] }),
+    },
+    { name: `${name}.native`, exponentialHistogram: dataOf(native) },
+  ];
+}
 
+async function expectIncreases(name: string, endMs: number, count: number): Promise<void> {
+  expect(await valueOf(`sum(increase(${name}_total[5m]))`, endMs)).toBe(count);
+  expect(await valueOf(`sum(increase(${name}_classic_count[5m]))`, endMs)).toBe(count);
+  expect(await valueOf(`histogram_count(sum(increase(${name}_native[5m])))`, endMs)).toBe(count);
+}
+
+test.each([
+  ['pod', (i: number) => ({ 'k8s.pod.name': `web-${i}` }), 0],
+  ['sdk', (i: number) => ({ 'telemetry.sdk.version': `${i}` }), 0],
+  ['start', () => ({}), 1_000],
+])('aligned deltas of replicas that differ in their %s add up, once', async (name, resourceOf, lagMs) => {
+  const endMs = MINUTE_MS * Math.floor(Date.now() / MINUTE_MS);
+  const send = (i: number, broker: number) =>
+    post(broker, deltasOf(name, spanOf(endMs - MINUTE_MS + i * lagMs, endMs), 50 * i), resourceOf(i));
+  for (const round of [0, 1])
+    expect(await Promise.all([1, 2, 3].map((i) => send(i, i + round)))).toEqual([{}, {}, {}]);
+  await expectIncreases(name, endMs, 300);
+});
+
+test('aligned deltas of equal replicas are rejected, and leave the first one whole', async () => {
+  const endMs = MINUTE_MS * Math.floor(Date.now() / MINUTE_MS);
+  const send = (broker: number, count: number, untilMs = endMs) =>
+    post(broker, deltasOf('equal', spanOf(untilMs - MINUTE_MS, untilMs), count));
+  const partialSuccess = {
+    rejectedDataPoints: '3',
+    errorMessage: expect.stringContaining('service.instance.id'),
+  };
+  expect(await send(0, 50, endMs - MINUTE_MS)).toEqual({});
+  expect(await send(0, 50)).toEqual({});
+  expect(await send(1, 100)).toEqual({ partialSuccess });
+  expect(await send(2, 150, endMs - MINUTE_MS)).toEqual({ partialSuccess });
+  expect(await send(2, 50)).toEqual({});
+  await expectIncreases('equal', endMs, 100);
+});
+
+test('a process that overlaps its predecessor does not count the earlier total again', async () => {
+  const endMs = Date.now();
+  const send = (broker: number, startSeconds: number, seconds: number, count: number) => {
+    const span = spanOf(endMs + startSeconds * 1_000, endMs + seconds * 1_000);
+    const dataPoints = [{ ...span, count, positive: { bucketCounts: [count] } }];
+    return post(broker, [
+      counterOf('rolled', WIRE.cumulative, { ...span, asInt: count }),
+      {
+        name: 'rolled.native',
+        exponentialHistogram: { aggregationTemporality: WIRE.cumulative, dataPoints },
+      },
+    ]);
+  };
+  await send(0, -180, -120, 1_000);
+  await send(0, -180, -50, 1_010);
+  await send(1, -60, 0, 3);
+  await send(2, -60, 0, 3);
+  expect(await valueOf('increase(rolled_total[5m])', endMs)).toBe(1_013);
+  expect(await valueOf('histogram_count(increase(rolled_native[5m]))', endMs)).toBe(1_013);
+});
+
+test('series that differ only in the attribute job stay apart', async () => {
+  const dataPoints = Object.entries({ mail: 3, export: 40 }).map(([stringValue, asInt]) => ({
+    attributes: [{ key: 'job', value: { stringValue } }],
+    timeUnixNano: toNanos(Date.now()),
+    asInt,
+  }));
+  expect(await post(0, [{ name: 'queued', gauge: { dataPoints } }])).toEqual({});
+  expect(await valueOf('sum(queued{job="shop",exported_job=~"mail|export"})')).toBe(43);
+});
+
+test('the first increment of a cumulative series counts, whichever brokers receive it', async () => {
   const endMs = Date.now();
   const span = spanOf(endMs - MINUTE_MS, endMs);
   const dataPoints = [{ ...span, count: 3, sum: 9, scale: 5, positive: { offset: 50, bucketCounts: [3] } }];

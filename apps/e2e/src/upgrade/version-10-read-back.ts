@@ -19,7 +19,7 @@ export async function expectRetirementsAndRetentions(system: Launched, data: Ver
 }
 
 export async function expectPromotedAttribute(system: Launched, broker: BrokerQueries): Promise<void> {
-  await request(`${system.broker}/v1/metrics`, 'POST', exportOfPods('pod.cpu', NOW * 1_000));
+  await request(`${system.broker}/v1/metrics`, 'POST', exportOfPods('pod.cpu', NOW * 1_000, true));
   const points = await storedPoints(broker, 'pod_cpu{k8s_pod_name="web-2"}');
   expect(Object.values(points)).toEqual([[[NOW * 1_000, 2]]]);
 }

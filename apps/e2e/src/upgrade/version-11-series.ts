@@ -10,9 +10,10 @@ export const SETTINGS = {
   rollupRetentionMs: 90 * 24 * HOUR * 1_000,
   histogramSchemaMax: 2,
   histogramBucketsMax: 8,
-  otlpCountFromStartTime: true,
-  otlpKeepReplacedAttributes: true,
 };
+
+/** The release's document has these fields too. They must not keep it from opening. */
+export const REMOVED_SETTINGS = { otlpCountFromStartTime: true, otlpKeepReplacedAttributes: true };
 
 /** The scrapes of one job, which are all in the same storage tier when the release stops. */
 export interface Batch {

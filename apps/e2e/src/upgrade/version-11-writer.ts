@@ -28,7 +28,7 @@ export class Version11Writer {
     const system = this.#system;
     const url = `${system.configSync}/api/v1/config/brokers/settings`;
     const { value } = (await request(url)) as { value: object };
-    await request(url, 'PUT', { ...value, ...series.SETTINGS });
+    await request(url, 'PUT', { ...value, ...series.SETTINGS, ...series.REMOVED_SETTINGS });
     await this.#write(series.BLOCK_BATCH);
     await this.#write(series.WINDOW_BATCH);
     const reports = series.frequentReports();

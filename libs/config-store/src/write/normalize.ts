@@ -3,7 +3,7 @@ import { normalizeAccess } from '@ringwatch/access';
 import { Fault, parseDuration } from '@ringwatch/kernel';
 import { parseSize } from '@ringwatch/kernel/text';
 import { z } from 'zod';
-import { familySchema, type Family } from '../families.ts';
+import { familySchema, omitRemovedFields, type Family } from '../families.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -13,7 +13,8 @@ type Fields = Readonly<Record<string, unknown>>;
  */
 export function normalizeDocument(family: Family, key: string, value: unknown): unknown {
   if (family === 'query-routes') return withoutTableId(key, value);
-  return convertUnits(familySchema(family), family === 'access' ? normalizeAccess(value) : value, '');
+  const current = family === 'access' ? normalizeAccess(value) : omitRemovedFields(family, value);
+  return convertUnits(familySchema(family), current, '');
 }
 
 function withoutTableId(key: string, value: unknown): unknown {

@@ -1155,10 +1155,6 @@ export interface ConfigSyncResponses {
         readonly dropSeries?: ReadonlyArray<string>;
         /** OTLP resource attributes that become labels of every series of their resource */
         readonly promoteResourceAttributes?: ReadonlyArray<string>;
-        /** Cumulative OTLP counters and histograms get a sample of 0 at their start time */
-        readonly otlpCountFromStartTime?: boolean;
-        /** An OTLP attribute that job, instance, le or quantile replaces is kept as exported_NAME */
-        readonly otlpKeepReplacedAttributes?: boolean;
         /** The finest schema of a stored native histogram. Brokers merge the buckets of finer ones */
         readonly histogramSchemaMax?: number;
         /** The most buckets of a stored native histogram. Brokers lower the schema until it fits */
@@ -1225,10 +1221,6 @@ export interface ConfigSyncResponses {
         readonly dropSeries?: ReadonlyArray<string>;
         /** OTLP resource attributes that become labels of every series of their resource */
         readonly promoteResourceAttributes?: ReadonlyArray<string>;
-        /** Cumulative OTLP counters and histograms get a sample of 0 at their start time */
-        readonly otlpCountFromStartTime?: boolean;
-        /** An OTLP attribute that job, instance, le or quantile replaces is kept as exported_NAME */
-        readonly otlpKeepReplacedAttributes?: boolean;
         /** The finest schema of a stored native histogram. Brokers merge the buckets of finer ones */
         readonly histogramSchemaMax?: number;
         /** The most buckets of a stored native histogram. Brokers lower the schema until it fits */
@@ -2003,10 +1995,6 @@ export interface ConfigSyncResponses {
       readonly dropSeries?: ReadonlyArray<string>;
       /** OTLP resource attributes that become labels of every series of their resource */
       readonly promoteResourceAttributes?: ReadonlyArray<string>;
-      /** Cumulative OTLP counters and histograms get a sample of 0 at their start time */
-      readonly otlpCountFromStartTime?: boolean;
-      /** An OTLP attribute that job, instance, le or quantile replaces is kept as exported_NAME */
-      readonly otlpKeepReplacedAttributes?: boolean;
       /** The finest schema of a stored native histogram. Brokers merge the buckets of finer ones */
       readonly histogramSchemaMax?: number;
       /** The most buckets of a stored native histogram. Brokers lower the schema until it fits */
@@ -2079,10 +2067,6 @@ export interface ConfigSyncResponses {
       readonly dropSeries?: ReadonlyArray<string>;
       /** OTLP resource attributes that become labels of every series of their resource */
       readonly promoteResourceAttributes?: ReadonlyArray<string>;
-      /** Cumulative OTLP counters and histograms get a sample of 0 at their start time */
-      readonly otlpCountFromStartTime?: boolean;
-      /** An OTLP attribute that job, instance, le or quantile replaces is kept as exported_NAME */
-      readonly otlpKeepReplacedAttributes?: boolean;
       /** The finest schema of a stored native histogram. Brokers merge the buckets of finer ones */
       readonly histogramSchemaMax?: number;
       /** The most buckets of a stored native histogram. Brokers lower the schema until it fits */

@@ -87,7 +87,7 @@ export {
   type ListedSamples,
 } from './key-lists/listed-samples.ts';
 export { decodeListedBatch, encodeListedBatch } from './key-lists/listed-wire.ts';
-export { DELTA, TEMPORALITY_LABEL } from './deltas.ts';
+export { DELTA, isDeltaKey, TEMPORALITY_LABEL } from './deltas.ts';
 export {
   DEFAULT_HISTOGRAM_LIMITS,
   fitHistogram,

@@ -16,7 +16,7 @@ export interface SampleRequest {
   /** The number of exemplars, which are not stored. Default: 0. */
   readonly exemplars?: number;
   /** Called for refused samples of `batch`. `position` is their start in the host, or 0 if unknown. */
-  readonly onRefused?: (hostId: string, position: number, count: number) => void;
+  readonly onRefused?: (hostId: string, position: number, count: number, faultOf?: () => Fault) => void;
   /** The native histograms, from `HistogramWriter.finish`. The other fields cover only floats. */
   readonly histograms?: RequestHistograms | undefined;
   /** True if a key of `batch` has the label of histogram parts. Decoders check each new key. */

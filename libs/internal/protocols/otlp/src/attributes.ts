@@ -6,7 +6,7 @@ import { labelNameOf } from './names.ts';
 export type LabelMap = Map<string, string>;
 
 export interface ResourceLabels {
-  /** `job` and `instance`. They replace labels of the same name from a data point. */
+  /** `job` and `instance`. An attribute of the same name gives way to them. */
   readonly identity: LabelMap;
   /** The labels for a data point that lacks them: `host_name` and the promoted attributes. None is empty. */
   readonly promoted: LabelMap;
@@ -61,6 +61,16 @@ export function exportLabel(labels: LabelMap, name: string): void {
   while (labels.get(exported)) exported = `exported_${exported}`;
   labels.set(exported, labels.get(name) ?? '');
   labels.delete(name);
+}
+
+/** Adds labels, and replaces none: a label whose name has another value gets the prefix `exported_`. */
+export function addLabels(labels: LabelMap, added: LabelMap): void {
+  for (const [label, value] of added) {
+    if (value === '' || RESERVED_LABELS.includes(label)) continue;
+    let name = label;
+    while (labels.get(name) && labels.get(name) !== value) name = `exported_${name}`;
+    labels.set(name, value);
+  }
 }
 
 /** The label decides how `rate` reads a series, so an attribute must not contradict the temporality. */

@@ -9,7 +9,6 @@
  */
 import type { Clock } from '@ringwatch/kernel';
 import { toMs, type Total } from './point-samples.ts';
-import type { Collision } from './resource-collisions.ts';
 
 const RECORD_LIFETIME_MS = 10 * 60_000;
 const RECORD_CHARS_MAX = 16_000_000;
@@ -22,6 +21,12 @@ const WRITERS_PER_SERIES_MAX = 4;
 const READ_INTERVAL_MS = 1_000;
 const SUSPECTS_MAX = 100;
 const NAME_CHARS_MAX = 100;
+
+export interface Collision {
+  readonly metric: string;
+  /** Names the remedy. */
+  readonly detail: string;
+}
 
 /** The part of a series between two points of one process: `afterMs` < timestamp <= `untilMs`. */
 export interface SeriesRange {

@@ -16,7 +16,6 @@ import {
   type Scalar,
 } from './messages.ts';
 import { linesOf, toJson, toProtobuf } from './requests.suite.ts';
-import { StartZeros } from './start-zeros.ts';
 import { translate } from './translate.ts';
 
 const SEEDS = Array.from({ length: caseCount(600) }, (_, i) => i + 1);
@@ -81,14 +80,9 @@ function makePlausible(point: DataPoint): object {
   return { ...point, count: BigInt.asUintN(64, count), zeroCount: 1n, zeroThreshold: 0.5 };
 }
 
-/** The seed selects the settings. */
+/** The seed selects whether zeros are added. */
 function translateWith(seed: number, request: ExportRequest) {
-  if (seed % 5 === 0) return translate(request);
-  const zeros = seed % 5 === 1 ? new StartZeros(() => true).forRequest() : undefined;
-  return translate(request, [], {
-    zeros,
-    keepsAttributes: seed % 3 === 0,
-  });
+  return translate(request, [], { needsZero: () => seed % 2 === 0 });
 }
 
 function mutateBytes(random: Random, bytes: Uint8Array): Uint8Array {

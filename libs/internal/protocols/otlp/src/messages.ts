@@ -9,7 +9,13 @@ export interface ExportRequest {
 
 export interface ResourceMetrics {
   readonly resource?: { readonly attributes?: readonly KeyValue[] };
-  readonly scopeMetrics?: readonly { readonly metrics?: readonly Metric[] }[];
+  readonly scopeMetrics?: readonly { readonly scope?: Scope; readonly metrics?: readonly Metric[] }[];
+}
+
+export interface Scope {
+  readonly name?: string;
+  readonly version?: string;
+  readonly attributes?: readonly KeyValue[];
 }
 
 export interface KeyValue {
@@ -91,6 +97,7 @@ export type MessageName =
   | 'ResourceMetrics'
   | 'Resource'
   | 'ScopeMetrics'
+  | 'Scope'
   | 'Metric'
   | 'Gauge'
   | 'Sum'
@@ -121,7 +128,8 @@ export const MESSAGES: Readonly<Record<MessageName, Readonly<Record<number, Fiel
   ExportRequest: { 1: ['resourceMetrics', 'ResourceMetrics', 'repeated'] },
   ResourceMetrics: { 1: ['resource', 'Resource'], 2: ['scopeMetrics', 'ScopeMetrics', 'repeated'] },
   Resource: { 1: ['attributes', 'KeyValue', 'repeated'] },
-  ScopeMetrics: { 2: ['metrics', 'Metric', 'repeated'] },
+  ScopeMetrics: { 1: ['scope', 'Scope'], 2: ['metrics', 'Metric', 'repeated'] },
+  Scope: { 1: ['name', 'string'], 2: ['version', 'string'], 3: ['attributes', 'KeyValue', 'repeated'] },
   Metric: {
     1: ['name', 'string'],
     2: ['description', 'string'],

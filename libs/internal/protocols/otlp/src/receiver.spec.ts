@@ -1,21 +1,20 @@
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { DEFAULT_HISTOGRAM_LIMITS } from '@ringwatch/samples';
+import { DEFAULT_HISTOGRAM_LIMITS, type SampleLine } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
 import type { DataPoint, Metric } from './messages.ts';
-import { OtlpReceiver, type OtlpSettings } from './receiver.ts';
+import { OtlpReceiver } from './receiver.ts';
 import { attributesOf, CUMULATIVE, DELTA, linesOf, requestOf } from './requests.suite.ts';
 
-const DEFAULTS = { countsFromStart: false, keepsAttributes: false };
-const FROM_START = { ...DEFAULTS, countsFromStart: true };
 const OLDEST_MS = 10;
 const SERVICE = { 'service.name': 'shop', 'service.instance.id': 'a' };
 
-function start(options: Omit<OtlpSettings, 'histogramLimits'>) {
+function start(stored: readonly SampleLine[] = []) {
   const receiver = new OtlpReceiver({
     clock: new FakeClock(),
-    settings: () => ({ histogramLimits: DEFAULT_HISTOGRAM_LIMITS, ...options }),
+    settings: () => ({ histogramLimits: DEFAULT_HISTOGRAM_LIMITS }),
     acceptsTime: (_, timeMs) => timeMs >= OLDEST_MS,
+    readSamples: () => Promise.resolve(stored),
     readValues: () => Promise.resolve([]),
   });
   const send = async (metric: Metric, resource: Record<string, string> = {}) => {
@@ -39,23 +38,31 @@ function counter(startMs: number, timeMs: number, attributes = {}, temporality =
   return { name: 'c', sum: dataOf(startMs, timeMs, point, temporality) };
 }
 
-test('a counter gets one zero for each start time, if the setting is on', async () => {
-  expect((await start(DEFAULTS).send(counter(20, 30))).lines).toEqual(['c_total 3 30']);
-  const { send } = start(FROM_START);
+test('a counter gets one zero for each start time', async () => {
+  const { send } = start();
   expect((await send(counter(20, 30))).lines).toEqual(['c_total 0 20', 'c_total 3 30']);
   expect((await send(counter(20, 40))).lines).toEqual(['c_total 3 40']);
   expect((await send(counter(45, 50))).lines).toEqual(['c_total 0 45', 'c_total 3 50']);
 });
 
+test.each([
+  [19, ['c_total 0 20', 'c_total 3 30']],
+  [25, ['c_total 3 30']],
+  [30, ['c_total 0 20', 'c_total 3 30']],
+])('a stored sample at %i omits the zero only if it lies between start and point', async (timeMs, lines) => {
+  const { send } = start([{ version: 1, series: 'c_total', timestampsMs: [timeMs], values: [1_000] }]);
+  expect((await send(counter(20, 30))).lines).toEqual(lines);
+});
+
 test('the retry of a failed request has the zero again', async () => {
-  const { receiver, send } = start(FROM_START);
+  const { receiver, send } = start();
   const fail = () => Promise.reject(new Fault('unavailable', 'no leader'));
   await expect(receiver.receive(requestOf([counter(20, 30)]), fail)).rejects.toThrow('no leader');
   expect((await send(counter(20, 30))).lines).toContain('c_total 0 20');
 });
 
 test('a first point at its own start time is the base of the later points', async () => {
-  const { send } = start(FROM_START);
+  const { send } = start();
   expect((await send(counter(20, 20))).lines).toEqual(['c_total 3 20']);
   expect((await send(counter(20, 30))).lines).toEqual(['c_total 3 30']);
 });
@@ -69,11 +76,11 @@ test.each<[string, Metric]>([
   ['a sum that may fall', { name: 's', sum: { ...dataOf(20, 30, { asInt: 1n }), isMonotonic: false } }],
   ['a staleness marker', { name: 's', sum: dataOf(20, 30, { flags: 1 }) }],
 ])('no zero is written for %s', async (_, metric) => {
-  expect((await start(FROM_START).send(metric)).lines).toEqual([expect.stringMatching(/ 30$/)]);
+  expect((await start().send(metric)).lines).toEqual([expect.stringMatching(/ 30$/)]);
 });
 
 test('histograms and summaries start at zero, apart from quantiles', async () => {
-  const { send } = start(FROM_START);
+  const { send } = start();
   const zerosOf = async (metric: Metric) => (await send(metric)).lines.filter((line) => line.endsWith(' 20'));
   const totals = { count: 2n, sum: 3 };
   const histogram = dataOf(20, 30, { ...totals, explicitBounds: [1], bucketCounts: [1n, 1n] });
@@ -94,6 +101,10 @@ test('histograms and summaries start at zero, apart from quantiles', async () =>
 });
 
 const WITH_LE: Metric = { name: 'h', histogram: dataOf(20, 30, { attributes: attributesOf({ le: 'x' }) }) };
+const WITH_QUANTILE: Metric = {
+  name: 's',
+  summary: dataOf(20, 30, { attributes: attributesOf({ quantile: 'x' }) }),
+};
 
 test.each([
   ['job', counter(20, 30, { job: 'x' }), 'c_total{exported_job="x",instance="a",job="shop"} 3 30'],
@@ -102,42 +113,43 @@ test.each([
     counter(20, 30, { instance: 'x' }),
     'c_total{exported_instance="x",instance="a",job="shop"} 3 30',
   ],
+  ['quantile', WITH_QUANTILE, 's_count{exported_quantile="x",instance="a",job="shop"} 0 30'],
   ['le', WITH_LE, 'h_bucket{exported_le="x",instance="a",job="shop",le="+Inf"} 0 30'],
-])('the response names a replaced attribute "%s", or the setting keeps it', async (name, metric, line) => {
-  const { warning } = await start(DEFAULTS).send(metric, SERVICE);
-  expect(warning).toMatch(new RegExp(`"${name}" of .* exported_${name} .*otlpKeepReplacedAttributes=true`));
-  const kept = await start({ ...DEFAULTS, keepsAttributes: true }).send(metric, SERVICE);
+])('the attribute "%s" is kept beside the label of its name', async (_, metric, line) => {
+  const kept = await start().send(metric, SERVICE);
   expect(kept.lines).toContain(line);
   expect(kept.warning).toBeUndefined();
 });
 
 test('a kept attribute does not replace another one', async () => {
-  const { send } = start({ ...DEFAULTS, keepsAttributes: true });
+  const { send } = start();
   const { lines } = await send(counter(20, 30, { job: 'x', exported_job: 'y' }), { 'service.name': 'shop' });
-  expect(lines).toEqual(['c_total{exported_exported_job="x",exported_job="y",job="shop"} 3 30']);
+  expect(lines).toContain('c_total{exported_exported_job="x",exported_job="y",job="shop"} 3 30');
 });
 
-test('an attribute whose value survives causes no warning', async () => {
-  const { send } = start(DEFAULTS);
-  expect((await send(counter(20, 30, { job: 'shop' }), SERVICE)).warning).toBeUndefined();
-  expect((await send(counter(20, 30, { job: 'x' }))).warning).toBeUndefined();
+test('an attribute whose value survives keeps its name', async () => {
+  const { send } = start();
+  expect((await send(counter(0, 30, { job: 'shop' }), SERVICE)).lines).toEqual([
+    'c_total{instance="a",job="shop"} 3 30',
+  ]);
+  expect((await send(counter(0, 30, { job: 'x' }))).lines).toEqual(['c_total{job="x"} 3 30']);
 });
 
-async function alternate(options: Omit<OtlpSettings, 'histogramLimits'>, temporality: number, other = {}) {
-  const { send } = start(options);
+async function alternate(temporality: number, other = {}) {
+  const { send } = start();
   await send(counter(20, 30, {}, temporality));
   await send(counter(21, 31, {}, temporality), other);
   return send(counter(20, 40, {}, temporality));
 }
 
 test('replicas with equal resources get a warning that names the remedy', async () => {
-  const { warning, collision } = await alternate(DEFAULTS, CUMULATIVE);
+  const { warning, collision } = await alternate(CUMULATIVE);
   expect(warning).toMatch(/same series of c_total .* service\.instance\.id/);
   expect(collision?.metric).toBe('c_total');
 });
 
 test('the warning about an up-down counter does not recommend deltas', async () => {
-  const { send } = start(DEFAULTS);
+  const { send } = start();
   const active = (startMs: number, timeMs: number): Metric => ({
     name: 'active',
     sum: { ...dataOf(startMs, timeMs, { asInt: 3n }), isMonotonic: false },
@@ -149,7 +161,7 @@ test('the warning about an up-down counter does not recommend deltas', async () 
   expect(warning).not.toContain('delta');
 });
 
-test('replicas that export deltas get no warning, even if their resources differ', async () => {
-  expect((await alternate(DEFAULTS, DELTA)).warning).toBeUndefined();
-  expect((await alternate(DEFAULTS, DELTA, { pid: '2' })).warning).toBeUndefined();
+test('replicas that export deltas, or whose resources differ, get no warning', async () => {
+  expect((await alternate(DELTA)).warning).toBeUndefined();
+  expect((await alternate(CUMULATIVE, { pid: '2' })).warning).toBeUndefined();
 });

@@ -1,9 +1,12 @@
 /** Counts the data points that lost a sample. A point may have many samples; `target_info` has no point. */
+import type { Fault } from '@ringwatch/kernel';
 import type { HostSamples } from '@ringwatch/samples';
 
 export class RefusedPoints {
   /** By host and position, the number of each sample's data point. */
   readonly #points = new Map<string, (number | undefined)[]>();
+  /** The same for only the deltas of each host, without gaps. */
+  readonly #deltas = new Map<string, number[]>();
   readonly #refused = new Set<number>();
   /** By number, how many further points were added to a point. */
   readonly #added = new Map<number | undefined, number>();
@@ -16,10 +19,14 @@ export class RefusedPoints {
   }
 
   /** Records that the samples of `host` from position `from` on belong to one data point. */
-  addPoint({ hostId, size }: HostSamples, from: number): void {
+  addPoint({ hostId, size }: HostSamples, from: number, isDelta: boolean): void {
     const points = this.#points.get(hostId) ?? [];
     if (points.length === 0) this.#points.set(hostId, points);
-    for (let position = from; position < size; position++) points[position] = this.#next;
+    const deltas = isDelta ? this.#deltas.getOrInsert(hostId, []) : undefined;
+    for (let position = from; position < size; position++) {
+      points[position] = this.#next;
+      deltas?.push(this.#next);
+    }
     this.#next++;
   }
 
@@ -29,8 +36,9 @@ export class RefusedPoints {
     this.#added.set(point, (this.#added.get(point) ?? 0) + 1);
   }
 
-  refuse(hostId: string, position: number, count: number): void {
-    const points = this.#points.get(hostId) ?? [];
+  refuse(hostId: string, position: number, count: number, faultOf?: () => Fault): void {
+    const isOfDeltas = position === 0 && this.#deltas.has(hostId) && faultOf?.().reason === 'delta_conflict';
+    const points = (isOfDeltas ? this.#deltas : this.#points).get(hostId) ?? [];
     for (const point of points.slice(position, position + count))
       if (point !== undefined) this.#refused.add(point);
   }

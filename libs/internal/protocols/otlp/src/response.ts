@@ -28,7 +28,8 @@ export interface Stored extends Outcome {
 
 /**
  * @param warning a problem that rejects no data point.
- * @throws {Fault} the first fault, if all samples were refused. Senders do not retry it.
+ * @throws {Fault} the first fault, if all samples were refused. Senders do not retry it. A conflict of deltas
+ *   is no fault of the request, so its points are only counted.
  */
 export function responseOf(
   { countRefusedPoints }: Pick<TranslatedRequest, 'countRefusedPoints'>,
@@ -43,7 +44,8 @@ export function responseOf(
   if (warning !== undefined) problems.push(warning);
   if (problems.length === 0) return {};
   const errorMessage = problems.join('; ');
-  if (firstFault !== undefined && written === 0) throw toRefusal(firstFault, errorMessage);
+  const isRefused = firstFault !== undefined && firstFault.reason !== 'delta_conflict' && written === 0;
+  if (isRefused) throw toRefusal(firstFault, errorMessage);
   return { partialSuccess: { rejectedDataPoints: String(rejected), errorMessage } };
 }
 

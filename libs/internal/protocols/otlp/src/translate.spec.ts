@@ -1,7 +1,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import type { DataPoint, Metric } from './messages.ts';
-import { attributesOf, CUMULATIVE, linesOf, requestOf } from './requests.suite.ts';
+import { attributesOf, CUMULATIVE, DELTA, linesOf, requestOf } from './requests.suite.ts';
 import { encodeResponse, responseOf } from './response.ts';
 import { translate } from './translate.ts';
 
@@ -70,11 +70,13 @@ test('a resource gives job, instance, the host and target_info', () => {
   const request = translate(requestOf([metric], { ...identity, 'host.name': 'web-1', 'os.type': 'linux' }));
   expect(request.batch.hosts.map(({ hostId }) => hostId)).toEqual(['web-1']);
   expect(linesOf(request)).toEqual([
-    'g{host_name="web-1",instance="a1",job="eu/shop"} 1 7',
+    'g{exported_job="replaced",host_name="web-1",instance="a1",job="eu/shop"} 1 7',
     'target_info{host_name="web-1",instance="a1",job="eu/shop",os_type="linux"} 1 7',
   ]);
   expect(linesOf(translate(requestOf([metric], identity)))).toHaveLength(1);
-  expect(linesOf(translate(requestOf([metric], { 'os.type': 'linux' })))).toEqual(['g{job="replaced"} 1 7']);
+  expect(linesOf(translate(requestOf([metric], { 'os.type': 'linux' })))).toEqual([
+    'g{job="replaced",os_type="linux"} 1 7',
+  ]);
 });
 
 test('target_info has a sample at most 150 s before each data point', () => {
@@ -122,6 +124,15 @@ test('refused samples are a partial success, or a permanent error if nothing is 
   expect(() => responseOf(request, { written: 0, refused: 3, firstFault })).toThrow(
     '[invalid_argument] too old',
   );
+});
+
+test('a conflict of deltas is counted in points of deltas, even if nothing is stored', () => {
+  const firstFault = new Fault('invalid_argument', 'taken', { reason: 'delta_conflict' });
+  const histogram = { name: 'h', histogram: { ...cumulative({ count: 1n }), aggregationTemporality: DELTA } };
+  const request = translate(requestOf([gauge('g', { asInt: 1n }), gauge('f', { asInt: 1n }), histogram]));
+  request.onRefused?.('job:', 0, 2, () => firstFault);
+  const { partialSuccess } = responseOf(request, { written: 0, refused: 2, firstFault });
+  expect(partialSuccess?.rejectedDataPoints).toBe('1');
 });
 
 test('the protobuf response has the field numbers of OTLP', () => {

@@ -11,13 +11,12 @@ import {
   type SampleRequest,
 } from '@ringwatch/samples';
 import {
+  addLabels,
   exportLabel,
   labelsOf,
   markTemporality,
   RESERVED_LABELS,
-  resourceLabelsOf,
   type LabelMap,
-  type ResourceLabels,
 } from './attributes.ts';
 import { FloatDeltas } from './delta-sums.ts';
 import { findExponentialProblem } from './exponential-point.ts';
@@ -45,7 +44,8 @@ import {
   type Total,
 } from './point-samples.ts';
 import { RefusedPoints } from './refused-points.ts';
-import type { RequestZeros } from './start-zeros.ts';
+import { SharedSeries, Source, toResource, type Difference, type Resource } from './sources.ts';
+import { formatStart } from './start-zeros.ts';
 
 /** The flag of a data point that marks the end of its series. */
 const NO_RECORDED_VALUE = 1;
@@ -55,18 +55,11 @@ const TARGET_INFO_INTERVAL_MS = 150_000;
 const NAME_PREVIEW_CHARS = 100;
 const METRIC_TYPES: Partial<Record<DataKind, string>> = { sum: 'gauge', exponentialHistogram: 'histogram' };
 
-export interface TranslatedResource extends ResourceLabels {
-  /** The key of the first series of each data point that is not a delta. */
-  readonly keys: string[];
-}
-
 export interface TranslatedRequest extends SampleRequest {
-  /** The resources that have samples other than deltas. */
-  readonly resources: readonly TranslatedResource[];
   /** The cumulative data points that have a start time. */
   readonly totals: readonly Total[];
-  /** Names the first attribute that was lost, and the remedy. */
-  readonly warning: string | undefined;
+  /** The first of `totals` for each series and start time that `needsZero` has selected. */
+  readonly starts: readonly Total[];
   /**
    * Counts the invalid data points, and the data points that the write has refused.
    * @param histograms the outcome of the request's exponential histograms.
@@ -79,10 +72,8 @@ export interface TranslatedRequest extends SampleRequest {
 
 export interface TranslateOptions {
   readonly histogramLimits?: HistogramLimits;
-  /** Keeps an attribute whose label is set otherwise. By default it is lost, with a warning. */
-  readonly keepsAttributes?: boolean;
-  /** Without it, no sample is added at a start time. */
-  readonly zeros?: RequestZeros | undefined;
+  /** Selects the points that get a sample of 0 at their start time. Default: none. */
+  readonly needsZero?: (total: Total) => boolean;
 }
 
 /**
@@ -94,29 +85,29 @@ export function translate(
   promotedKeys: readonly string[] = [],
   options: TranslateOptions = {},
 ): TranslatedRequest {
-  const translation = new Translation(new Set(promotedKeys), options);
-  for (const resource of resourceMetrics) translation.addResource(resource);
+  const run = (differences: ReadonlyMap<string, Difference>): Translation => {
+    const result = new Translation(new Set(promotedKeys), differences, options);
+    for (const resource of resourceMetrics) result.addResource(resource);
+    return result;
+  };
+  const first = run(new Map());
+  const differences = first.shared.list();
+  const translation = differences.size === 0 ? first : run(differences);
   const { batch, metadata, invalid, exemplars, refused, exponential } = translation;
   return {
     batch,
     histograms: exponential.finish(),
-    resources: translation.resources,
     totals: translation.totals,
-    warning: translation.warning,
+    starts: [...translation.starts.values()],
     metadata: [...metadata.values()],
     invalid,
     exemplars,
-    onRefused: (hostId, position, count) => refused.refuse(hostId, position, count),
+    onRefused: (...refusal) => refused.refuse(...refusal),
     countRefusedPoints: (histograms) => {
       const refusedHistograms = histograms && exponential.countRefusedPoints(histograms);
       return refused.count + (invalid?.count ?? 0) + (refusedHistograms ?? 0);
     },
   };
-}
-
-interface Resource extends TranslatedResource {
-  /** The timestamps of the resource's samples. */
-  readonly timesMs: Set<number>;
 }
 
 class Translation {
@@ -125,32 +116,36 @@ class Translation {
   exemplars = 0;
   invalid: { count: number; readonly first: Fault; readonly arrival: number } | undefined;
   readonly refused = new RefusedPoints();
-  readonly resources: Resource[] = [];
+  readonly shared = new SharedSeries();
   readonly totals: Total[] = [];
   readonly exponential: ExponentialSamples;
-  warning: string | undefined;
+  readonly starts = new Map<string, Total>();
+  /** The timestamps of the current resource's data points. */
+  readonly #timesMs = new Set<number>();
   readonly #budget = new RequestBudget();
   readonly #zeroBudget = new RequestBudget();
   readonly #deltas = new FloatDeltas();
 
   constructor(
     private readonly promotedKeys: ReadonlySet<string>,
+    private readonly differences: ReadonlyMap<string, Difference>,
     private readonly options: TranslateOptions,
   ) {
     this.exponential = new ExponentialSamples(options.histogramLimits ?? DEFAULT_HISTOGRAM_LIMITS);
   }
 
   addResource({ resource: { attributes = [] } = {}, scopeMetrics = [] }: ResourceMetrics): void {
-    const labels = resourceLabelsOf(attributes, this.promotedKeys);
-    const resource: Resource = { ...labels, keys: [], timesMs: new Set() };
-    for (const { metrics = [] } of scopeMetrics)
-      for (const metric of metrics) this.#addMetric(metric, resource);
-    if (resource.keys.length > 0) this.resources.push(resource);
+    const resource = toResource(attributes, this.promotedKeys);
+    this.#timesMs.clear();
+    for (const { scope, metrics = [] } of scopeMetrics) {
+      const source = new Source(resource, scope);
+      for (const metric of metrics) this.#addMetric(metric, source);
+    }
     const isIdentified = [...resource.identity.values()].some((value) => value !== '');
     if (isIdentified && resource.described.length > 0) this.#addTargetInfo(resource);
   }
 
-  #addMetric(metric: Metric, resource: Resource): void {
+  #addMetric(metric: Metric, source: Source): void {
     const kind = DATA_KINDS.find((one) => metric[one] !== undefined);
     const data = (kind && metric[kind]) ?? {};
     const { dataPoints = [], aggregationTemporality = 0 } = data;
@@ -170,35 +165,44 @@ class Translation {
       );
     this.metadata.set(name, metadata);
     const family = { name, kind, isDelta, isCounting: !isDelta && type !== 'gauge' };
-    for (const point of dataPoints) this.#addPoint(family, point, resource);
+    for (const point of dataPoints) this.#addPoint(family, point, source);
   }
 
-  #addPoint(family: Family, point: DataPoint, resource: Resource): void {
+  #addPoint(family: Family, point: DataPoint, source: Source): void {
     const { name, kind, isDelta } = family;
     const labels = labelsOf(point.attributes ?? []);
-    this.#handleReplacedLabels(family, labels, resource);
-    if (!this.#identify(name, labels, resource)) return;
+    if (!this.#identify(name, labels, source.resource)) return;
     const isStale = ((point.flags ?? 0) & NO_RECORDED_VALUE) !== 0;
     const problem = isStale ? undefined : findProblem(kind, point);
     if (problem !== undefined) return this.#reject(name, 1, problem);
-    for (const [label, value] of resource.promoted) if (!labels.get(label)) labels.set(label, value);
-    markTemporality(labels, isDelta);
+    const series = this.#toSeries(family, labels, source);
     this.exemplars += point.exemplars?.length ?? 0;
     const timeMs = toMs(point.timeUnixNano);
-    resource.timesMs.add(timeMs);
-    const hostId = hostOfSeries((label) => labels.get(label));
-    const key = formatSeriesKey(name, Object.fromEntries(labels));
-    const series = { family, labels, hostId, key };
-    if (family.isCounting && !isStale) this.#addZero(series, point);
-    const firstKey = this.#addSamples(series, point, timeMs, isStale);
-    // Deltas add up, so several resources or processes may write one series.
-    if (isDelta) return;
-    resource.keys.push(firstKey);
-    if (kind !== 'gauge' && !isStale && point.startTimeUnixNano) this.totals.push(toTotal(series, point));
+    this.#timesMs.add(timeMs);
+    // Deltas add up, so several sources may write one series.
+    if (isDelta) return this.#addSamples(series, point, source.placeDelta(point), isStale);
+    this.shared.add(series.key, source, timeMs);
+    if (kind !== 'gauge' && !isStale && point.startTimeUnixNano) {
+      const total = toTotal(series, point);
+      this.totals.push(total);
+      if (family.isCounting) this.#addZero(series, point, total);
+    }
+    this.#addSamples(series, point, timeMs, isStale);
   }
 
-  /** @returns the key of the first sample. */
-  #addSamples(series: PointSeries, point: DataPoint, timeMs: number, isStale: boolean): string {
+  /** Adds the labels of the source to those of a data point. */
+  #toSeries(family: Family, labels: LabelMap, { resource, scopeLabels }: Source): PointSeries {
+    for (const [label, value] of resource.promoted) if (!labels.get(label)) labels.set(label, value);
+    addLabels(labels, resource.distinguishing);
+    const series = toPointSeries(family, labels);
+    const difference = this.differences.get(series.key);
+    if (difference === undefined) return series;
+    if (difference.inResource) addLabels(labels, labelsOf(resource.described));
+    if (difference.inScope) addLabels(labels, scopeLabels);
+    return toPointSeries(family, labels);
+  }
+
+  #addSamples(series: PointSeries, point: DataPoint, timeMs: number, isStale: boolean): void {
     const { family, hostId } = series;
     if (family.kind === 'exponentialHistogram') {
       this.exponential.addPoint(
@@ -206,7 +210,7 @@ class Translation {
         isStale ? undefined : point,
         family.isDelta,
       );
-      return series.key;
+      return;
     }
     const host = this.batch.of(hostId);
     const from = host.size;
@@ -216,18 +220,19 @@ class Translation {
       if (family.isDelta) position = this.#deltas.add(host, key, timeMs, value, isStale);
       else host.add(key, timeMs, value, isStale);
     }
-    if (host.size > from) this.refused.addPoint(host, from);
+    if (host.size > from) this.refused.addPoint(host, from, family.isDelta);
     else this.refused.addMergedPoint(host, position);
-    return host.keys[from] ?? series.key;
   }
 
   /** Zeros have their own budget, so that they do not make a request too large. */
-  #addZero(series: PointSeries, point: DataPoint): void {
-    const { zeros } = this.options;
-    if (zeros === undefined) return;
+  #addZero(series: PointSeries, point: DataPoint, total: Total): void {
     const { family, hostId } = series;
-    const startMs = toMs(point.startTimeUnixNano);
-    if (!zeros.isDue(hostId, series.key, startMs, toMs(point.timeUnixNano))) return;
+    const startMs = toMs(total.startNs);
+    const isNeeded = this.options.needsZero?.(total) ?? false;
+    if (!isNeeded || this.starts.has(formatStart(total))) return;
+    this.starts.set(formatStart(total), total);
+    // A point at its own start time has an unknown past. It is the base of the later points.
+    if (startMs >= total.timeMs) return;
     if (family.kind === 'exponentialHistogram')
       return this.exponential.addZero({ hostId, key: series.key, timeMs: startMs });
     const host = this.batch.of(hostId);
@@ -237,17 +242,8 @@ class Translation {
     }
   }
 
-  /** Keeps the attributes that a label of the resource or of a bucket replaces, or reports the first. */
-  #handleReplacedLabels({ name, kind }: Family, labels: LabelMap, { identity }: Resource): void {
-    for (const label of [...identity.keys(), BOUND_LABELS[kind]]) {
-      if (label === undefined || !labels.get(label)) continue;
-      if (this.options.keepsAttributes) exportLabel(labels, label);
-      else if (labels.get(label) !== identity.get(label)) this.warning ??= describeLoss(name, label);
-    }
-  }
-
   #addTargetInfo(resource: Resource): void {
-    const timesMs = Float64Array.from(resource.timesMs).sort();
+    const timesMs = Float64Array.from(this.#timesMs).sort();
     const labels = labelsOf(resource.described);
     if (timesMs.length === 0 || !this.#identify(TARGET_INFO.name, labels, resource)) return;
     const key = formatSeriesKey(TARGET_INFO.name, Object.fromEntries(labels));
@@ -264,7 +260,10 @@ class Translation {
 
   /** Adds `job` and `instance` to `labels`. Rejects the series and returns false if a label is reserved. */
   #identify(name: string, labels: LabelMap, { identity }: Resource): boolean {
-    for (const [label, value] of identity) labels.set(label, value);
+    for (const [label, value] of identity) {
+      if (labels.get(label) && labels.get(label) !== value) exportLabel(labels, label);
+      labels.set(label, value);
+    }
     const reserved = RESERVED_LABELS.find((label) => labels.has(label));
     if (reserved !== undefined)
       this.#reject(name, 1, `an attribute becomes the label "${reserved}", which is not allowed; rename it`);
@@ -288,12 +287,13 @@ function findProblem(kind: DataKind, point: DataPoint): string | undefined {
   return hasValue(kind, point) ? undefined : 'a data point has no value';
 }
 
-function describeLoss(metric: string, label: string): string {
-  return (
-    `the attribute "${label}" of ${metric.slice(0, NAME_PREVIEW_CHARS)} is replaced by the label of that ` +
-    'name, so series that differ only in it are merged; rename the attribute, or keep it as ' +
-    `exported_${label} (ringwatch config set brokers/settings otlpKeepReplacedAttributes=true)`
-  );
+/** Renames the labels that would pass for a bound or for the temporality. */
+function toPointSeries(family: Family, labels: LabelMap): PointSeries {
+  const bound = BOUND_LABELS[family.kind];
+  if (bound !== undefined && labels.get(bound)) exportLabel(labels, bound);
+  markTemporality(labels, family.isDelta);
+  const hostId = hostOfSeries((label) => labels.get(label));
+  return { family, labels, hostId, key: formatSeriesKey(family.name, Object.fromEntries(labels)) };
 }
 
 /** Metadata belongs to a name, which both temporalities share, so a delta has the type of its total. */

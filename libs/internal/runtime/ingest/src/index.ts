@@ -1,6 +1,7 @@
 export { CommitTick } from './commit-tick.ts';
 export { createIngest } from './create-ingest.ts';
 export { bytesOf, FairIngest } from './fair-ingest.ts';
+export { FirstDeltas } from './first-deltas.ts';
 export { renameForeignHosts } from './foreign-hosts.ts';
 export { findHeldKeys } from './held-keys.ts';
 export { SURPLUS_FACTOR, surplusFault } from './ingest.ts';

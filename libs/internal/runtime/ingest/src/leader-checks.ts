@@ -6,6 +6,7 @@ import { Fault } from '@ringwatch/kernel';
 import type { Schema, Selection } from '@ringwatch/metrics';
 import { ReportStatus, type HostRecord, type PartitionState } from '@ringwatch/partition';
 import type { Outcome, ReplicaWriter, SampleOutcome, SampleWrite } from '@ringwatch/replica';
+import type { FirstDeltas } from './first-deltas.ts';
 import { submitOwnMetadata } from './metadata-owners.ts';
 
 /** The bits of a request for checks. */
@@ -24,6 +25,8 @@ export const LeaderCheck = {
   hostQuota: 32,
   /** For samples: omits the metadata that would replace another sender's. */
   ownMetadata: 64,
+  /** For samples: refuses a delta whose series and timestamp another sender has written. */
+  firstDelta: 128,
 } as const;
 
 /** The statuses of rejected reports, beyond the range of `ReportStatus`. They never appear in a log. */
@@ -54,23 +57,31 @@ export async function submitChecked(
   return { index, statuses: Uint8Array.from(rejected, (status) => status ?? (statuses[next++] as number)) };
 }
 
-/** Submits the samples and the metadata that pass `checks`. A host without samples is only checked. */
+/**
+ * Submits the samples and the metadata that pass `checks`. A host without samples is only checked.
+ * @param deltas the broker's record, which the check `firstDelta` needs.
+ */
 export async function submitSamplesChecked(
   leader: Pick<ReplicaWriter, 'state' | 'submitSamples'>,
   write: SampleWrite,
   checks: number,
+  deltas?: FirstDeltas,
 ): Promise<SampleOutcome> {
-  const submit = (admitted: SampleWrite) => submitKnownHosts(leader, admitted, checks);
+  const append = (admitted: SampleWrite) => leader.submitSamples(admitted);
+  const checksDeltas = deltas !== undefined && (checks & LeaderCheck.firstDelta) !== 0;
+  const store = checksDeltas ? (known: SampleWrite) => deltas.submit(known, append) : append;
+  const submit = (admitted: SampleWrite) => submitKnownHosts(leader, admitted, checks, store);
   if (write.metadata.length === 0) return submit(write);
   return submitOwnMetadata(leader.state.metadata, write, (checks & LeaderCheck.ownMetadata) !== 0, submit);
 }
 
 async function submitKnownHosts(
-  leader: Pick<ReplicaWriter, 'state' | 'submitSamples'>,
+  leader: Pick<ReplicaWriter, 'state'>,
   write: SampleWrite,
   checks: number,
+  submit: (write: SampleWrite) => Promise<SampleOutcome>,
 ): Promise<SampleOutcome> {
-  if (!(checks & LeaderCheck.knownHost)) return leader.submitSamples(write);
+  if (!(checks & LeaderCheck.knownHost)) return submit(write);
   const isKnown = (hostId: string): boolean => {
     const host = leader.state.hosts.get(hostId);
     return checks & LeaderCheck.knownMachine ? isMachine(host) : host !== undefined;
@@ -82,7 +93,7 @@ async function submitKnownHosts(
   const hosts = write.hosts.filter(({ hostId, size }) => size > 0 && isKnown(hostId));
   if (hosts.length + write.metadata.length === 0)
     return { index: leader.state.appliedIndex, accepted: 0, refusals: returned };
-  const outcome = await leader.submitSamples({ ...write, hosts });
+  const outcome = await submit({ ...write, hosts });
   return { ...outcome, refusals: [...outcome.refusals, ...returned] };
 }
 

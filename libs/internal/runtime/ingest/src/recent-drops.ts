@@ -52,7 +52,7 @@ export class RecentDrops {
     }
   }
 
-  /** Records that distinct OTLP resources wrote the same series. */
+  /** Records that several OTLP senders wrote the same series. */
   recordCollision({ metric, detail }: { metric: string; detail: string }, sender: string): void {
     this.#record('resource_collision', sender, metric, detail);
   }

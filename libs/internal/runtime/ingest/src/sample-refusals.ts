@@ -19,7 +19,7 @@ export class SampleRefusals {
 
   add(hostId: string, count: number, faultOf: () => Fault, position = 0): void {
     this.count += count;
-    this.request.onRefused?.(hostId, position, count);
+    this.request.onRefused?.(hostId, position, count, faultOf);
     if (!this.#offenders.has(hostId)) this.#offenders.set(hostId, { position, faultOf });
   }
 

@@ -165,7 +165,8 @@ export class SampleWriter {
     const newHostFault = progress.options.policy?.newHostFault;
     const limitedSender = limitedSenderOf(progress.options);
     const hostCheck = newHostFault === undefined ? 0 : LeaderCheck.knownHost;
-    const checks = hostCheck | (limitedSender === undefined ? 0 : LeaderCheck.ownMetadata);
+    const deltaCheck = progress.options.policy?.protocol === 'otlp' ? LeaderCheck.firstDelta : 0;
+    const checks = hostCheck | deltaCheck | (limitedSender === undefined ? 0 : LeaderCheck.ownMetadata);
     for (const portion of splitSamples(share.hosts, share.metadata)) {
       const unknown = await this.#submit(partition, portion, checks, progress);
       this.#metadata.markStored(portion.metadata, limitedSender);
@@ -175,7 +176,7 @@ export class SampleWriter {
         if (fault !== undefined) progress.refusals.add(hostId, size, () => toPermanent(fault));
         return fault === undefined;
       });
-      if (hosts.length > 0) await this.#submit(partition, { hosts, metadata: [] }, 0, progress);
+      if (hosts.length > 0) await this.#submit(partition, { hosts, metadata: [] }, deltaCheck, progress);
     }
   }
 

@@ -67,7 +67,7 @@ export interface ForwardSamplesRequest {
   readonly batch: Buffer;
   /**
    * As `Part.checks`. With bit 2, the samples of an unknown host are refused as "host_unknown". With bit 64,
-   * metadata that would replace another sender's is omitted.
+   * metadata that would replace another sender's is omitted. With bit 128, conflicting deltas are refused.
    */
   readonly checks: number;
   /** The samples are results of rules, and do not make their hosts count as alive. */

@@ -58,11 +58,10 @@ export const SENDERS: readonly Definition[] = [
     expression: droppedWithin(180, 'reason="resource_collision"', 'metric'),
     forMs: 5 * MINUTE,
     severity: 'warning',
-    summary: `Distinct OTLP resources of ${SENDER} write the same series, such as {{ $labels.metric }}`,
+    summary: `Several OTLP processes of ${SENDER} write the same series, such as {{ $labels.metric }}`,
     description:
-      'Their values are mixed or lost. Give each process its own service.instance.id. If the responses and ' +
-      "the broker's log name attributes that differ, you can instead add one of them to " +
-      'promoteResourceAttributes in brokers/settings.',
+      'Their totals are mixed, because their resources do not tell them apart. Give each process its own ' +
+      'service.instance.id.',
   },
   {
     // A single rejection does not fire: its sender got the error, and may be a person who tries the API.

@@ -6,7 +6,7 @@ import type {
   Part,
   PartOutcome,
 } from '@ringwatch/contracts';
-import { submitChecked, submitSamplesChecked, toItemFault } from '@ringwatch/ingest';
+import { FirstDeltas, submitChecked, submitSamplesChecked, toItemFault } from '@ringwatch/ingest';
 import { Fault, toFault } from '@ringwatch/kernel';
 import {
   Block,
@@ -55,6 +55,8 @@ export interface HostDescriptions {
 }
 
 export class LocalWrites {
+  readonly #deltas = new FirstDeltas();
+
   constructor(
     private readonly partitions: LocalPartitions,
     private readonly nodeId: NodeId,
@@ -91,7 +93,7 @@ export class LocalWrites {
   async submitSamples(partition: number, write: SampleWrite, checks: number): Promise<SampleOutcome> {
     const replica = this.partitions.replica(partition);
     if (checks !== 0 && this.#leaderOf(partition) !== this.nodeId) throw notLeader(partition);
-    return submitSamplesChecked(replica.writer, write, checks);
+    return submitSamplesChecked(replica.writer, write, checks, this.#deltas);
   }
 
   /** Stores forwarded samples. A broker that is not the leader names the leader, if it knows one. */

@@ -56,7 +56,6 @@ export class SettingsHolder {
   #haPairs: BrokerSettings['haPairs'];
   #dropSeries: readonly string[] | undefined;
   #promoteResourceAttributes: readonly string[] | undefined;
-  #otlpOptions = { countsFromStart: false, keepsAttributes: false };
   #histogramLimits = DEFAULT_HISTOGRAM_LIMITS;
   readonly #listeners: (() => void)[] = [];
 
@@ -108,10 +107,6 @@ export class SettingsHolder {
 
   get promoteResourceAttributes(): readonly string[] | undefined {
     return this.#promoteResourceAttributes;
-  }
-
-  get otlpOptions(): { readonly countsFromStart: boolean; readonly keepsAttributes: boolean } {
-    return this.#otlpOptions;
   }
 
   get histogramLimits(): HistogramLimits {
@@ -281,10 +276,6 @@ export class SettingsHolder {
     this.#haPairs = document.haPairs;
     this.#dropSeries = document.dropSeries;
     this.#promoteResourceAttributes = document.promoteResourceAttributes;
-    this.#otlpOptions = {
-      countsFromStart: document.otlpCountFromStartTime ?? false,
-      keepsAttributes: document.otlpKeepReplacedAttributes ?? false,
-    };
     this.#histogramLimits = {
       schemaMax: document.histogramSchemaMax ?? DEFAULT_HISTOGRAM_LIMITS.schemaMax,
       bucketsMax: document.histogramBucketsMax ?? DEFAULT_HISTOGRAM_LIMITS.bucketsMax,
