@@ -314,8 +314,8 @@ describe.each(listStores())('deltas on $name', ({ url }) => {
         ]) {
           const { result, warnings } = await query(thread, expression, at(1.5), at(2.5), 307_000);
           const errors = result[0]!.values.map(([, value]) => Math.abs(Number(value) / 10 - 1));
-          expect(errors, expression).toHaveLength(12);
-          expect(Math.max(...errors), expression).toBeLessThan(0.01);
+          expect(errors).toHaveLength(12);
+          expect(Math.max(...errors)).toBeLessThan(0.01);
           expect(warnings).toEqual([]);
         }
       }
