@@ -26,4 +26,4 @@ export { treeJsonOf } from './syntax/tree-json.ts';
 export { listSelectors, parseBounded, parseBoundedSelectors } from './syntax/bounded-parse.ts';
 export { parseMatchers } from './syntax/parse.ts';
 export { RegexBudget } from './regex-budget.ts';
-export { childrenOf, typeOf, unwrap } from './syntax/ast.ts';
+export { childrenOf, isComparison, typeOf, unwrap } from './syntax/ast.ts';

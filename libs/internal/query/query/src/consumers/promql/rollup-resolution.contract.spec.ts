@@ -6,6 +6,7 @@ import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { ask } from '../../query-bench.suite.ts';
 import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
 import { HOUR } from '../typed/typed-bench.suite.ts';
+import { FILTER_NOTICE } from './filter-rollups.ts';
 import { RESOLUTION_NOTICE } from './reduce-rollups.ts';
 import { listStores, RollupBench } from './rollup-bench.suite.ts';
 import { SUBQUERY_NOTICE } from './subquery-rollups.ts';
@@ -86,6 +87,8 @@ describe.each(IS_FULL ? LAYOUTS : LAYOUTS.slice(-1))('with $name', (layout) => {
       resets: await value('resets(jobs_total[6h])'),
       pods: await value('sum(increase(served_total[6h]))'),
       dip: await value('min_over_time(blip[6h:1m])'),
+      outagesAtHours: (await range('probe == 0', HOUR_MS)).data,
+      outagesOfHours: (await range('min_over_time(probe[1h]) == 0', HOUR_MS)).data,
       irate: await value('irate(jobs_total[5m])', 2.5),
     });
     const close = [
@@ -116,6 +119,21 @@ describe.each(IS_FULL ? LAYOUTS : LAYOUTS.slice(-1))('with $name', (layout) => {
         data: { result: [] },
         infos: [SUBQUERY_NOTICE],
       });
+    for (const expression of [
+      'probe == 0',
+      'probe == bool 0',
+      'count_values("v", probe)',
+      'level unless probe == 0',
+      'rate(level[5m]) > 0',
+    ])
+      expect(await range(expression, 5 * MINUTE_MS), `query ${expression}`).toMatchObject({
+        data: { result: [] },
+        warnings: [expect.stringMatching(/^partial response/)],
+        infos: [FILTER_NOTICE],
+      });
+    expect((await instant('probe == 0', 1.5)).warnings).toHaveLength(1);
+    for (const expression of ['probe == 0', 'min_over_time(probe[1h]) == 0', 'level / (probe > 0)'])
+      expect((await range(expression, HOUR_MS)).warnings, `query ${expression}`).toEqual([]);
     expect(await value('max_over_time(rate(level[5m])[6h:1h])')).toBeCloseTo(3 / 60, 2);
     expect(await instant('resets(crashes_total[6h])')).toMatchObject({
       data: { result: [] },

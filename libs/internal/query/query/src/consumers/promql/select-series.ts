@@ -22,6 +22,7 @@ import type { QueryContext } from '../../sources/query-context.ts';
 import type { SeriesRequest } from '../../sources/source.ts';
 import { describeMisuse, findMisuse, SUMMING } from './delta-misuse.ts';
 import { DeltaRates, isDelta } from './delta-rates.ts';
+import { FILTER_NOTICE, isFilteredWithinHours } from './filter-rollups.ts';
 import { CondensedJoiner } from './join-condensed.ts';
 import { reduceRollups } from './reduce-rollups.ts';
 import {
@@ -38,7 +39,7 @@ const STATISTIC_USES = { mean: 'avg_over_time', min: 'min_over_time', max: 'max_
 
 export interface SourceOptions
   extends SelectionObserver, Pick<StoredQuery, 'hostIds' | 'sources' | 'onlySelfReports' | 'inputPolicy'> {
-  /** The whole query, which decides how rollups serve its subqueries. */
+  /** The whole query, which decides how rollups serve its subqueries and filters. */
   readonly expression?: Expression;
   /** Called with a host whose series exceed the quota of `inputPolicy`. */
   readonly onTruncated?: ((hostId: string) => void) | undefined;
@@ -87,7 +88,8 @@ export class StoredSeries implements SeriesSource {
     const reduction = request.reduction as RangeReduction;
     const need = this.#findNeed(request);
     const statistic = need === 'any' || need === 'none' ? undefined : need;
-    const rollups = need === 'none' ? undefined : requestRollups(request.reduction, statistic);
+    const refusal = need === 'none' ? SUBQUERY_NOTICE : this.#findFilterNotice(request);
+    const rollups = refusal === undefined ? requestRollups(request.reduction, statistic) : undefined;
     const joiner = condenser && new CondensedJoiner(condenser, reduction.function === 'instant');
     const stored = this.#toRequest(request, rollups);
     const isSummed = SUMMING.has(request.reduction?.function ?? '');
@@ -112,8 +114,8 @@ export class StoredSeries implements SeriesSource {
     }
     const rates = [...(deltas?.release() ?? [])];
     if (rates.length > 0) yield rates;
-    if (need === 'none' && context.gaps.some(({ cause }) => cause === 'expired' || cause === 'evicted'))
-      reduction.notes.addAnnotation('info', SUBQUERY_NOTICE);
+    if (refusal !== undefined && context.gaps.some(({ cause }) => cause === 'expired' || cause === 'evicted'))
+      reduction.notes.addAnnotation('info', refusal);
   }
 
   #warnOfDeltas(use: string, batch: Batch): void {
@@ -128,6 +130,12 @@ export class StoredSeries implements SeriesSource {
     const { ends, rangeMs } = reduction;
     const isCoarse = ends.stepMs === 0 || ends.stepMs >= HOUR_MS || rangeMs >= HOUR_MS;
     return isCoarse ? 'any' : (findSubqueryNeeds(expression).get(matchers) ?? 'any');
+  }
+
+  #findFilterNotice({ matchers, reduction }: SelectRequest): string | undefined {
+    const { expression } = this.options;
+    if (expression === undefined || reduction === undefined) return undefined;
+    return isFilteredWithinHours(expression, matchers, reduction) ? FILTER_NOTICE : undefined;
   }
 
   #toRequest(request: SelectRequest, rollups: RollupRequest | undefined): SeriesRequest {
