@@ -61,7 +61,15 @@ export function addReportCommands(store: Command, { api, print }: CommandContext
         ',',
       ]),
     )
-    .option('--host <id>', 'the host of a CSV file that names none')
+    .addOption(
+      new Option('--date-order <order>', 'order of the day and the month in CSV, as in 03/04/2027').choices([
+        'dmy',
+        'mdy',
+      ]),
+    )
+    .option('--host <id>', 'the host of a CSV file that names none; default: the label instance')
+    .option('--metric <name>', 'the name of the series in CSV that have none')
+    .option('--labels <columns...>', 'the columns in CSV or Parquet that identify series; default: inferred')
     .option(
       '--utc-offset <offset>',
       'offset of the times in CSV that have none, such as +02:00; default: UTC',

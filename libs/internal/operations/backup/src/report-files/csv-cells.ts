@@ -19,8 +19,8 @@ export function valueCell(value: number): string {
   return Object.is(value, -0) ? '-0' : String(value);
 }
 
-/** Reverses the formula escape of {@link hostAndTimeCells}. */
-export function unescapeHost(cell: string): string {
+/** Reverses the formula escape of a host id or a label. */
+export function unescapeCell(cell: string): string {
   return cell.startsWith("'") && CSV_FORMULA.test(cell) ? cell.slice(1) : cell;
 }
 

@@ -5,7 +5,6 @@ import { hostAndTimeCells, valueCell } from './csv-cells.ts';
 import { findHeader, HEADER, HEADER_SEARCH_CHARS } from './csv-header.ts';
 import { csvRecords } from './csv-records.ts';
 import { CsvRows } from './csv-rows.ts';
-import { CsvWideRows } from './csv-wide-rows.ts';
 import { reportsOfRows, type MetricRow, type RowSource } from './metric-rows.ts';
 import type { ReportFormat } from './report-format.ts';
 import { peek, sourceOf, textOf, textParts, type ReadOptions } from './text-file.ts';
@@ -44,8 +43,7 @@ async function* rowsOf(
 ): AsyncGenerator<readonly MetricRow[]> {
   const { head, all } = await peek(text, HEADER_SEARCH_CHARS);
   const header = findHeader(head.join('').slice(0, HEADER_SEARCH_CHARS), file.source);
-  const Rows = header.shape === 'long' ? CsvRows : CsvWideRows;
-  const rows = new Rows(header, file, options);
+  const rows = new CsvRows(header, file, options);
   for await (const records of csvRecords(all, header, file.source)) yield rows.parse(records);
   rows.finish();
 }

@@ -2,8 +2,8 @@
  * Parses the numbers of a CSV file in any locale.
  *
  * A cell such as `1,234` or `1.234` is ambiguous: its separator may be decimal or group thousands. It is read
- * as a decimal only if the rest of the file agrees, and is refused otherwise. It is never read as a thousand
- * unless the decimal separator was given.
+ * as a decimal only if another number confirms that, or if it has a point and commas separate the cells, as
+ * in an export. It is never read as a thousand unless the decimal separator was given.
  */
 import type { Failure } from '@ringwatch/operator-client';
 
@@ -28,8 +28,7 @@ const GROUPING = { '.': /[^\d.eE+-]/g, ',': /[^\d,eE+-]/g };
 
 export class CsvNumbers {
   readonly #given: Separator | undefined;
-  /** The decimal separator that usually goes with the file's delimiter. */
-  readonly #usual: Separator;
+  readonly #delimiter: string;
   /** The decimal separators of unambiguous cells. */
   readonly #seen = new Set<Separator>();
   /** The error for the first ambiguous cell with each separator. */
@@ -37,7 +36,7 @@ export class CsvNumbers {
 
   constructor(delimiter: string, given: Separator | undefined) {
     this.#given = given;
-    this.#usual = delimiter === ';' ? ',' : '.';
+    this.#delimiter = delimiter;
   }
 
   /** Returns undefined if the cell is not a decimal number. Call {@link finish} before using the result. */
@@ -62,7 +61,7 @@ export class CsvNumbers {
   /** @throws {Failure} for an ambiguous cell that the rest of the file does not confirm as a decimal. */
   finish(): void {
     for (const [separator, failure] of this.#ambiguous) {
-      const isConfirmed = this.#seen.has(separator) || separator === this.#usual;
+      const isConfirmed = this.#seen.has(separator) || (separator === '.' && this.#delimiter === ',');
       if (!isConfirmed || this.#seen.has(OTHER[separator])) throw failure;
     }
   }

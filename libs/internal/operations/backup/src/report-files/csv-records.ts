@@ -2,7 +2,7 @@
 import { finished } from 'node:stream/promises';
 import { Failure } from '@ringwatch/operator-client';
 import { CsvError, Parser } from 'csv-parse';
-import type { CsvHeader } from './csv-header.ts';
+import { RECORD_BYTES_MAX, RECORD_TOO_LONG, type CsvHeader } from './csv-header.ts';
 
 export interface CsvRecord {
   /** Unquoted cells are trimmed. */
@@ -13,15 +13,13 @@ export interface CsvRecord {
   readonly line: number;
 }
 
-/** Bounds the memory that an unclosed quote can consume. */
-const RECORD_BYTES_MAX = 1024 * 1024;
 /** The minimum size of each batch but the last. */
 const BATCH_RECORDS = 1_000;
 
 export const MISPLACED_QUOTE = 'text follows a closing quote; double each quote inside a quoted cell';
 const PROBLEMS: Readonly<Record<string, string>> = {
   CSV_QUOTE_NOT_CLOSED: 'a quote is never closed',
-  CSV_MAX_RECORD_SIZE: `the row exceeds ${RECORD_BYTES_MAX} bytes; a quote is probably not closed`,
+  CSV_MAX_RECORD_SIZE: RECORD_TOO_LONG,
   CSV_INVALID_CLOSING_QUOTE: MISPLACED_QUOTE,
   CSV_NON_TRIMABLE_CHAR_AFTER_CLOSING_QUOTE: MISPLACED_QUOTE,
 };

@@ -159,8 +159,9 @@ function checkDistinct(fragments: readonly Fragment[], { source, unit }: RowSour
       seen.set(metric, position);
       if (first === undefined) continue;
       const sample = `host "${hostId}", time ${timestamp} and metric ${metric}`;
+      const remedy = 'remove one, or name the columns that tell them apart with --labels';
       throw new Failure(
-        `${source}, ${unit} ${position}: duplicate of ${unit} ${first} (${sample}); remove one`,
+        `${source}, ${unit} ${position}: duplicate of ${unit} ${first} (${sample}); ${remedy}`,
       );
     }
   }

@@ -1,10 +1,19 @@
 /**
  * Parquet with one row per value, in row groups that fit into memory. Timestamps are Unix seconds.
  */
+import { toFault } from '@ringwatch/kernel';
 import { valueAt, type Report } from '@ringwatch/metrics';
 import { EXIT, Failure } from '@ringwatch/operator-client';
 import { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects, type SchemaElement } from 'hyparquet';
 import { ByteWriter, ParquetWriter } from 'hyparquet-writer';
+import {
+  describeColumns,
+  describeDoubt,
+  findHeaderProblem,
+  listNotices,
+  SAMPLE_ROWS,
+  type NamedColumn,
+} from './csv-columns.ts';
 import {
   cellFailure,
   COLUMNS,
@@ -14,6 +23,10 @@ import {
   type RowSource,
 } from './metric-rows.ts';
 import type { ReportFormat } from './report-format.ts';
+import { identifySeries } from './row-series.ts';
+import type { ReadOptions } from './text-file.ts';
+
+type ParquetRecord = Readonly<Record<string, unknown>>;
 
 /** A row group ends with the report that reaches this number of rows. */
 const GROUP_ROWS = 100_000;
@@ -53,9 +66,9 @@ export const parquetFormat: ReportFormat = {
     yield written();
   },
 
-  decode(file) {
+  decode(file, options = {}) {
     const rowSource = { source: file, unit: 'row' } as const;
-    return reportsOfRows(rowsOf(file, rowSource), rowSource);
+    return reportsOfRows(rowsOf(file, rowSource, options), rowSource);
   },
 };
 
@@ -92,26 +105,63 @@ class RowGroup {
   }
 }
 
-async function* rowsOf(path: string, rowSource: RowSource): AsyncGenerator<readonly MetricRow[]> {
+async function* rowsOf(
+  path: string,
+  rowSource: RowSource,
+  options: ReadOptions,
+): AsyncGenerator<readonly MetricRow[]> {
   if (path === '-') throw new Failure('Parquet is read from a file only, not from -', EXIT.usage);
   const file = await asyncBufferFromFile(path);
   const metadata = await parquetMetadataAsync(file);
   const names = new Set(metadata.schema.map(({ name }) => name));
   if (!COLUMNS.every((name) => names.has(name)))
     throw new Failure(`${path} must have the columns ${COLUMNS.join(', ')}`);
+  let labels: readonly NamedColumn[] | undefined;
   let rowStart = 0;
   for (const { num_rows: rows } of metadata.row_groups) {
     const rowEnd = rowStart + Number(rows);
-    const columns = [...COLUMNS];
-    const records = await parquetReadObjects({ file, metadata, columns, rowStart, rowEnd });
+    const records = await parquetReadObjects({ file, metadata, rowStart, rowEnd });
+    if (records.length === 0) continue;
+    const columns = labels ?? findLabels(records.slice(0, SAMPLE_ROWS), path, options);
     const firstRow = rowStart + 1;
-    yield records.map((record, i) => toRow(record, firstRow + i, rowSource));
+    yield records.flatMap((record, i) => toRow(record, columns, firstRow + i, rowSource) ?? []);
+    labels = columns;
     rowStart = rowEnd;
   }
 }
 
-/** Other writers use INT64 and TIMESTAMP columns, which hyparquet returns as bigint and Date. */
-function toRow(record: Readonly<Record<string, unknown>>, position: number, file: RowSource): MetricRow {
+/** Further columns have the same meaning as in CSV. */
+function findLabels(
+  records: readonly ParquetRecord[],
+  path: string,
+  options: ReadOptions,
+): readonly NamedColumn[] {
+  const names = Object.keys(records[0] as ParquetRecord);
+  const rows = records.map((record) => names.map((name) => toText(record[name])));
+  const columns = describeColumns(names, rows, options.labels);
+  const problem = findHeaderProblem(names, options.labels) ?? describeDoubt(columns);
+  if (problem !== undefined) throw new Failure(`${path}: ${problem}`);
+  for (const notice of listNotices(columns)) options.warn?.(`${path}: ${notice}`);
+  return columns.labels;
+}
+
+function toText(cell: unknown): string {
+  if (typeof cell === 'string') return cell;
+  if (cell instanceof Date) return cell.toJSON();
+  return ['number', 'bigint', 'boolean'].includes(typeof cell) ? String(cell) : '';
+}
+
+/**
+ * Other writers use INT64 and TIMESTAMP columns, which hyparquet returns as bigint and Date.
+ * @returns undefined for a row without a value.
+ */
+function toRow(
+  record: ParquetRecord,
+  labels: readonly NamedColumn[],
+  position: number,
+  file: RowSource,
+): MetricRow | undefined {
+  if (Number.isNaN(record['value'] ?? Number.NaN)) return undefined;
   const text = (column: Column): string => {
     const cell = record[column];
     if (typeof cell === 'string') return cell;
@@ -125,5 +175,12 @@ function toRow(record: Readonly<Record<string, unknown>>, position: number, file
   const time = record['timestamp'];
   const timestamp = time instanceof Date ? time.getTime() / 1_000 : number('timestamp');
   if (!Number.isFinite(timestamp)) throw cellFailure(file, position, 'timestamp', 'the time must be finite');
-  return { hostId: text('hostId'), timestamp, metric: text('metric'), value: number('value'), position };
+  const row = { hostId: text('hostId'), timestamp, metric: text('metric'), value: number('value'), position };
+  if (labels.length === 0) return row;
+  try {
+    const added = labels.map(({ name, title }) => [name, toText(record[title])] as const);
+    return { ...row, ...identifySeries(row.hostId, row.metric, added) };
+  } catch (error) {
+    throw cellFailure(file, position, 'metric', toFault(error).detail);
+  }
 }

@@ -129,7 +129,7 @@ test('CSV of other programs is read: line ends of two characters, quotes around 
 test.each([
   ['no header', 'a,1,load1,2\n', 'no header'],
   ['a field too many', 'hostId,timestamp,metric,value\na,1,load1,2,3\n', 'line 2'],
-  ['no value', 'hostId,timestamp,metric,value\na,1,load1,\n', 'line 2'],
+  ['no metric', 'hostId,timestamp,metric,value\na,1,,2\n', 'line 2'],
   ['text behind quotes', 'hostId,timestamp,metric,value\n"a"b,1,load1,2\n', 'line 2'],
   ['an open quote at the end', 'hostId,timestamp,metric,value\na,1,load1,2\n"a,1,load1,2\n', 'line 3'],
 ])('CSV with %s is refused with its place', async (_, text, place) => {

@@ -81,9 +81,9 @@ test.each([
   [`h,${T},a,1\nh,${T},a{x=""},2`, 'line 3: duplicate of line 2'],
   ['h,1.79828E+09,a,1', 'line 2, column "timestamp": "1.79828E+09" has lost digits'],
   [`h,${T}000,a,1`, /line 2, column "timestamp": .*milliseconds/],
-  ['h,03/04/2027,a,1', 'line 2, column "timestamp": "03/04/2027" is not Unix seconds'],
+  ['h,03/04/2027,a,1', 'line 2, column "timestamp": "03/04/2027" is ambiguous'],
   ['h,2026-02-30,a,1', 'line 2, column "timestamp"'],
-  ...['0x10', '0b1', 'NaN', 'Infinity', '1e999', '5%', '1.2.3'].map((cell) => [
+  ...['0x10', '0b1', 'Infinity', '1e999', '5%', '1.2.3'].map((cell) => [
     `h,${T},a,${cell}`,
     `line 2, column "value": "${cell}" is not a finite decimal number`,
   ]),
@@ -113,6 +113,7 @@ test('an ambiguous number is a decimal only if the file agrees, or the separator
     1.234, 1_234_567.5, 1_234, -2_500,
   ]);
   expect(await values(['1.234', '0.5'])).toEqual([1.234, 0.5]);
+  await expect(values(['1,234'])).rejects.toThrow('--decimal-separator');
   await expect(values(['1.234'])).rejects.toThrow('--decimal-separator');
   await expect(values(['0,5', '1.234'])).rejects.toThrow('line 3, column "value"');
   await expect(values(['1,234', '0.5'])).rejects.toThrow('line 2, column "value"');

@@ -28,11 +28,12 @@ export function readReports(
   options: ReadOptions & { readonly format?: string },
 ): AsyncIterable<FilePage> {
   const format = formatOf(file, options.format);
-  if (format !== csvFormat && (options.host ?? options.utcOffsetSeconds) !== undefined)
-    throw new Failure(
-      `--host and --utc-offset apply only to CSV; omit them for ${sourceOf(file)}`,
-      EXIT.usage,
-    );
+  const { host, metric, utcOffsetSeconds, labels } = options;
+  const remedy = `for ${sourceOf(file)}`;
+  if (format !== csvFormat && (host ?? metric ?? utcOffsetSeconds) !== undefined)
+    throw new Failure(`--host, --metric and --utc-offset apply only to CSV; omit them ${remedy}`, EXIT.usage);
+  if (format === ndjsonFormat && labels !== undefined)
+    throw new Failure(`--labels applies only to CSV and Parquet; omit it ${remedy}`, EXIT.usage);
   async function* pages(): AsyncGenerator<FilePage> {
     let count = 0;
     for await (const page of format.decode(file, options)) {

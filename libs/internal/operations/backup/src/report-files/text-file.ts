@@ -21,6 +21,12 @@ export interface ReadOptions {
   readonly decimalSeparator?: '.' | ',' | undefined;
   /** The host of the rows of a CSV file that name none. */
   readonly host?: string | undefined;
+  /** The name of the series of a CSV file that have none. */
+  readonly metric?: string | undefined;
+  /** The titles of the columns of a CSV or Parquet file that identify series. Default: inferred. */
+  readonly labels?: readonly string[] | undefined;
+  /** The order in dates such as 03/04/2027. Without it, such a date is refused. */
+  readonly dateOrder?: 'dmy' | 'mdy' | undefined;
   /** The offset of the times in a CSV file that have none. Default: 0. */
   readonly utcOffsetSeconds?: number | undefined;
   /** Receives notices about parts of the file that were ignored or interpreted. */

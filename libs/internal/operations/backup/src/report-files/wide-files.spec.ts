@@ -28,7 +28,7 @@ test.each([
   ['a section per series', `"Time","a"\n${T},1.5\n${T + 1},2\n\n"Time","b"\n${T + 1},3\n`],
   ['a row without values', `time,a,b\n${T - 1},,\n${T},1.5,NaN\n${T + 1},2,3\n`],
   ['a column of hosts', `a,host,b,timestamp\n1.5,h,,${T}\n2,,3,${T + 1}\n`],
-  ['a column of text', `time,a,note,b\n${T},1.5,rack 7,\n${T + 1},2,,3\n`],
+  ['a column of notes', `time,a,note,b\n${T},1.5,rack 7,\n${T + 1},2,,3\n`],
   ['a row per value', `Series;Time;Value\na;${T};1,5\na;${T + 1};2\nb;${T + 1};3\n`],
 ])('a file with %s imports for the given host', async (_, text) => {
   expect(await read(text)).toEqual([
@@ -40,7 +40,7 @@ test.each([
 test('a title is a series key, or else the name of the metric', async () => {
   const titles = ['"{__name__=""up"", job=""a""}"', 'Load 1m', '"{job=""a""}"'];
   const [report] = await read(`Time,${titles.join(',')}\n${T},1,2,3`);
-  expect(report?.metrics).toEqual({ 'up{job="a"}': 1, '{"Load 1m"}': 2, '{"{job=\\"a\\"}"}': 3 });
+  expect(report?.metrics).toEqual({ 'up{job="a"}': 1, '{"Load 1m"}': 2, 'value{job="a"}': 3 });
 });
 
 test.each([
@@ -117,7 +117,9 @@ test('any table gives the result of its file with a row per value', async () => 
     const long = table.flatMap((cells, row) => cells.map((value, i) => ['h', T + row, `m${i}`, value]));
     const toText = (rows: unknown[][]): string => rows.map((cells) => cells.join(delimiter)).join('\n');
     const rows = [['host', 'time', 'metric', 'value'], ...long.filter(([, , , value]) => value !== '')];
-    expect(await read(toText(wide))).toEqual(await read(toText(rows), {}));
+    expect(await read(toText(wide), { host: 'h', decimalSeparator: '.' })).toEqual(
+      await read(toText(rows), { decimalSeparator: '.' }),
+    );
   });
   await fc.assert(property, { numRuns: 30 });
 });
