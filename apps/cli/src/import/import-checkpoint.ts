@@ -7,6 +7,7 @@ import type { ImportPosition, ImportWriter } from '@ringwatch/prometheus-import'
 interface Saved {
   readonly position: ImportPosition;
   readonly totals: ImportWriter['totals'];
+  readonly expiredHistograms?: readonly string[];
 }
 
 export class ImportCheckpoint {

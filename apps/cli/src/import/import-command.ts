@@ -40,11 +40,15 @@ export function addImportCommand(program: Command, { api, print }: CommandContex
 
 function textOf({ since, until, written, rolledUp, refused, nativeHistograms }: Imported): string {
   const lines = [`imported ${since} to ${until}`, `${plural(written, 'sample')} stored`];
-  if (written + rolledUp + refused === 0)
+  if (written + rolledUp + refused + nativeHistograms.length === 0)
     lines.push('the source has no such samples; check --match and --start');
   if (rolledUp > 0) lines.push(`${plural(rolledUp, 'sample')} stored as hourly rollups`);
   if (refused > 0)
     lines.push(`${plural(refused, 'sample')} refused; correct the cause and repeat the command`);
-  if (nativeHistograms.length > 0) lines.push(`native histograms skipped: ${nativeHistograms.join(', ')}`);
+  if (nativeHistograms.length > 0)
+    lines.push(
+      `native histograms skipped beyond the retention: ${nativeHistograms.join(', ')}`,
+      'they have no rollups; to keep them, raise historyRetentionMs and repeat the command',
+    );
   return asLines(lines);
 }

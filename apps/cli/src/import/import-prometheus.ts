@@ -41,6 +41,7 @@ export type Imported = ImportWriter['totals'] & {
   readonly since: string;
   readonly until: string;
   readonly refusals: Readonly<Record<string, string>>;
+  /** The metrics whose native histograms were skipped beyond the retention. */
   readonly nativeHistograms: readonly string[];
 };
 
@@ -61,19 +62,22 @@ export async function importPrometheus(
   const { retention } = await routes.describe();
   const target: ImportTarget = {
     writeSamples: (batch) => routes.backfill(batch),
+    writeHistograms: (request) => routes.backfill(request, 'backfill/histograms'),
     mergeRollups: (hostId, records) =>
       routes.mergeRollups({ hostId, records: records.map(rollupRecordToJson) }),
     retentionMsOf: retentionOf(retention),
   };
   const writer = new ImportWriter({ target, clock, samplesPerSecond, warn: log });
-  const { totals } = writer;
+  const { totals, expiredHistograms } = writer;
   const { id } = await broker.cluster();
   const checkpoint = new ImportCheckpoint([id, source.url, since, until, match, keptLabels]);
   const saved = checkpoint.load();
   const from = saved?.position ?? (await firstPosition(live, member, flags));
   if (saved !== undefined) log(`resuming at ${isoOf(from.doneMs)}; delete ${checkpoint.path} to start again`);
   Object.assign(totals, saved?.totals);
-  const save = (position: ImportPosition): void => checkpoint.save({ position, totals });
+  for (const name of saved?.expiredHistograms ?? []) expiredHistograms.add(name);
+  const save = (position: ImportPosition): void =>
+    checkpoint.save({ position, totals, expiredHistograms: [...expiredHistograms] });
   save(from);
   log(`importing ${isoOf(from.startMs)} to ${isoOf(from.endMs)}; repeat the command to resume`);
   await writer.writeMetadata(await source.metadata());
@@ -94,7 +98,7 @@ export async function importPrometheus(
     until: isoOf(from.endMs),
     ...totals,
     refusals: Object.fromEntries(writer.refusals),
-    nativeHistograms: [...source.nativeHistograms],
+    nativeHistograms: [...expiredHistograms],
   };
 }
 

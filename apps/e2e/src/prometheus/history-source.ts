@@ -7,7 +7,11 @@ export function startHistorySource(externalLabels: object = { site: 'a' }): Prom
   return required(
     startPrometheus({
       configuration: JSON.stringify({ global: { external_labels: externalLabels } }),
-      args: ['--storage.tsdb.min-block-duration=200d', '--storage.tsdb.retention.time=200d'],
+      args: [
+        '--storage.tsdb.min-block-duration=200d',
+        '--storage.tsdb.retention.time=200d',
+        '--enable-feature=native-histograms',
+      ],
     }),
   );
 }

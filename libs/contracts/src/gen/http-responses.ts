@@ -463,6 +463,14 @@ export interface BrokerResponses {
       readonly detail: string;
     };
   };
+  readonly backfillHistograms: {
+    readonly written: number;
+    readonly refused: number;
+    readonly firstRefusal?: {
+      readonly reason: string;
+      readonly detail: string;
+    };
+  };
   readonly listHaPairs: {
     readonly settings?: {
       readonly clusterLabel: string;

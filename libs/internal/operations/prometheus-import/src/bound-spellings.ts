@@ -54,8 +54,13 @@ export class BoundSpellings {
       }
       const id = JSON.stringify([...labels]);
       const earlier = held.get(id)?.chunks ?? [];
+      const histograms = [...(held.get(id)?.histograms ?? []), ...(series.histograms ?? [])];
       // The first chunk wins a timestamp, and the old spelling may end with a staleness marker.
-      held.set(id, { labels, chunks: isRespelt ? [...earlier, ...chunks] : [...chunks, ...earlier] });
+      held.set(id, {
+        labels,
+        chunks: isRespelt ? [...earlier, ...chunks] : [...chunks, ...earlier],
+        histograms,
+      });
     }
     yield* held.values();
   }

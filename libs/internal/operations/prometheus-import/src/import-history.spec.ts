@@ -42,6 +42,7 @@ async function countLost({ importHistory, ImportWriter }: typeof library, seed: 
             safe.add(`${hostId} ${timeMs}`);
       return { written: 0, refused: 0 };
     },
+    writeHistograms: vi.fn(),
     mergeRollups: async (hostId, records) => {
       mayCrash();
       for (const { first, last } of records.flatMap(({ data }) => new RollupPage(data).rollupsOf(0)))
@@ -85,7 +86,12 @@ test('a write waits for the quota of new hosts, and counts other refusals', asyn
     .fn()
     .mockResolvedValueOnce(refusal('new_hosts_quota'))
     .mockResolvedValue(refusal('series_limit'));
-  const target = { writeSamples, mergeRollups: vi.fn(), retentionMsOf: () => Infinity };
+  const target = {
+    writeSamples,
+    writeHistograms: vi.fn(),
+    mergeRollups: vi.fn(),
+    retentionMsOf: () => Infinity,
+  };
   const writer = new library.ImportWriter({ target, clock, samplesPerSecond: Infinity, warn: ignore });
   const writing = writer.writeSamples(sourceOf(Float64Array.of(1, 2)).read('a', { startMs: 0, endMs: 9 }));
   await expect.poll(() => clock.pending).toBe(1);

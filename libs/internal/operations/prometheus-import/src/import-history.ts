@@ -72,7 +72,7 @@ async function copySlice(position: ImportPosition, slice: TimeRange, options: Im
   const stepMs = (slice.endMs - slice.startMs) / waiting.length;
   let timeMs = slice.endMs;
   const copy = (instance: string): Promise<void> => {
-    const series = source.read(instance, slice);
+    const series = source.read(instance, slice, position.phase === 'samples');
     return position.phase === 'samples'
       ? writer.writeSamples(series)
       : writer.writeRollups(series, dayStartMs(slice.startMs));

@@ -1,6 +1,6 @@
 /** Writes the series of one read as samples or as rollups, in requests of a bounded size. */
 import { sleep, toFault, type Clock, type Fault } from '@ringwatch/kernel';
-import { isCounter, type RollupRecord } from '@ringwatch/metrics';
+import { isCounter, metricName, type RollupRecord } from '@ringwatch/metrics';
 import {
   appendSamples,
   checkRollupKey,
@@ -15,6 +15,7 @@ import {
   type MetricMetadata,
   type Rollup,
 } from '@ringwatch/samples';
+import { HistogramRequest } from './histogram-request.ts';
 import type { SourceSeries } from './prometheus-source.ts';
 
 export interface WriteResult {
@@ -23,10 +24,12 @@ export interface WriteResult {
   readonly firstRefusal?: { readonly reason: string; readonly detail: string } | undefined;
 }
 
-/** The cluster. Both writes are idempotent, and retry temporary failures. */
+/** The cluster. All writes are idempotent, and retry temporary failures. */
 export interface ImportTarget {
   /** @param batch the result of `encodeSampleBatch`. */
   writeSamples(batch: Buffer): Promise<WriteResult>;
+  /** @param request a remote_write 1.0 request with only native histograms. */
+  writeHistograms(request: Buffer): Promise<WriteResult>;
   mergeRollups(hostId: string, records: readonly RollupRecord[]): Promise<void>;
   retentionMsOf(hostId: string): number;
 }
@@ -45,11 +48,15 @@ const REQUEST_KEY_CHARS = 512 * 1024;
 const ROLLUP_REQUEST_BYTES = 512 * 1024;
 const BUFFERED_SERIES = 2_048;
 const QUOTA_WAIT_MS = 30_000;
+/** A long history can exhaust the hourly quota of new hosts. A rate limit refuses only histograms. */
+const QUOTA_REASONS = ['new_hosts_quota', 'too_many_reports_per_second'];
 
 export class ImportWriter {
   readonly totals = { written: 0, rolledUp: 0, refused: 0 };
   /** The first message of each reason. */
   readonly refusals = new Map<string, string>();
+  /** The metrics with native histograms that are older than the retention, and have no rollups. */
+  readonly expiredHistograms = new Set<string>();
   #nextReadMs = 0;
 
   constructor(private readonly options: WriterOptions) {}
@@ -66,18 +73,27 @@ export class ImportWriter {
     let samples = 0;
     let keyChars = 0;
     const flush = async (): Promise<void> => {
-      const result = await this.#send(batch);
-      this.totals.written += result.written;
-      this.totals.refused += result.refused;
+      this.#count(await this.#sendFloats(batch));
       batch = new SampleBatch();
       samples = 0;
       keyChars = 0;
     };
+    let histograms = new HistogramRequest();
+    const flushHistograms = async (): Promise<void> => {
+      const request = histograms.encode();
+      histograms = new HistogramRequest();
+      this.#count(await this.#send(() => target.writeHistograms(request)));
+    };
     for await (const read of source) {
-      const series = samplesWithin(read, {
-        startMs: clock.nowMs() - target.retentionMsOf(read.hostId),
-        endMs: Infinity,
-      });
+      const startMs = clock.nowMs() - target.retentionMsOf(read.hostId);
+      const { labels = {}, samples: histogramSamples = [] } = read.histograms ?? {};
+      for (const sample of histogramSamples) {
+        if (sample.timeMs < startMs) continue;
+        await this.#pace(1);
+        histograms.add(labels, sample);
+        if (histograms.isFull) await flushHistograms();
+      }
+      const series = samplesWithin(read, { startMs, endMs: Infinity });
       if (series === undefined) continue;
       const { key, timestamps, values, stale } = series;
       await this.#pace(timestamps.length);
@@ -90,6 +106,7 @@ export class ImportWriter {
       if (keyChars >= REQUEST_KEY_CHARS) await flush();
     }
     if (samples > 0) await flush();
+    if (!histograms.isEmpty) await flushHistograms();
   }
 
   /** @param source samples of the UTC day that begins at `dayMs`. */
@@ -103,6 +120,7 @@ export class ImportWriter {
       buffered = 0;
     };
     for await (const series of source) {
+      this.#noteExpiredHistograms(series);
       if (buffered >= BUFFERED_SERIES && series.key !== previousKey) await flush();
       await this.#pace(series.timestamps.length);
       const byKey = byHost.get(series.hostId) ?? new Map<string, Rollup[]>();
@@ -115,6 +133,14 @@ export class ImportWriter {
       buffered++;
     }
     await flush();
+  }
+
+  /** The rollups reach into the retention, whose histograms are stored. */
+  #noteExpiredHistograms({ key, hostId, histograms }: SourceSeries): void {
+    const { target, clock } = this.options;
+    const [first] = histograms?.samples ?? [];
+    if (first !== undefined && first.timeMs < clock.nowMs() - target.retentionMsOf(hostId))
+      this.expiredHistograms.add(metricName(key));
   }
 
   async #merge(hostId: string, dayMs: number, byKey: RollupsByKey): Promise<void> {
@@ -137,22 +163,31 @@ export class ImportWriter {
     const batch = new SampleBatch();
     for (const { key, timeMs, value } of anchors.all) batch.of(hostId).add(key, timeMs, value);
     // The anchors also show whether the cluster accepts this host from this client.
-    const { refused } = await this.#send(batch);
+    const { refused } = await this.#sendFloats(batch);
     if (refused === 0)
       for (const records of inRequests(pages.map(recordOfPage)))
         await this.options.target.mergeRollups(hostId, records);
     this.totals[refused === 0 ? 'rolledUp' : 'refused'] += samples;
   }
 
-  /** Waits for the hourly quota of new hosts, which a long history can exhaust. */
-  async #send(batch: SampleBatch): Promise<WriteResult> {
-    const { target, clock, warn } = this.options;
+  #count({ written, refused }: WriteResult): void {
+    this.totals.written += written;
+    this.totals.refused += refused;
+  }
+
+  #sendFloats(batch: SampleBatch): Promise<WriteResult> {
     const bytes = encodeSampleBatch(batch.hosts, []);
-    let result = await target.writeSamples(bytes);
-    while (result.firstRefusal?.reason === 'new_hosts_quota') {
+    return this.#send(() => this.options.target.writeSamples(bytes));
+  }
+
+  /** Waits while a quota is exhausted. */
+  async #send(write: () => Promise<WriteResult>): Promise<WriteResult> {
+    const { clock, warn } = this.options;
+    let result = await write();
+    while (result.firstRefusal !== undefined && QUOTA_REASONS.includes(result.firstRefusal.reason)) {
       warn(`${result.firstRefusal.detail}; waiting for the quota`);
       await sleep(clock, QUOTA_WAIT_MS);
-      result = await target.writeSamples(bytes);
+      result = await write();
     }
     if (result.firstRefusal !== undefined) this.#recordRefusal(result.firstRefusal);
     return result;

@@ -1,8 +1,14 @@
 /** Reads the series of a Prometheus server, with the labels that its own queries return. */
 import { Fault, toFault } from '@ringwatch/kernel';
-import { formatSeriesKey } from '@ringwatch/metrics';
+import { formatSeriesKey, type Labels } from '@ringwatch/metrics';
 import { parseSelector, type Matcher } from '@ringwatch/promql';
-import { decodeXorChunk, XOR_ENCODING, type ChunkedSeries } from '@ringwatch/remote-read';
+import {
+  decodeHistogramChunk,
+  decodeXorChunk,
+  XOR_ENCODING,
+  type ChunkedSeries,
+  type HistogramSample,
+} from '@ringwatch/remote-read';
 import {
   hostOfSeries,
   mergeSeries,
@@ -31,8 +37,11 @@ export interface SourceOptions {
   readonly listLiveMetrics?: ListLiveMetrics | undefined;
 }
 
+/** Its columns have the floats, and may be empty. */
 export interface SourceSeries extends SampleSeries {
   readonly hostId: string;
+  /** The samples are decoded as they are read, once. */
+  readonly histograms?: { readonly labels: Labels; readonly samples: Iterable<HistogramSample> };
 }
 
 /** Series to which remote read adds the same external labels. */
@@ -43,10 +52,9 @@ interface Selection {
 
 /** Each such label doubles the number of requests. */
 const AMBIGUOUS_LABELS_MAX = 6;
+const NO_FLOATS = { timestamps: new Float64Array(), values: new Float64Array() };
 
 export class PrometheusSource {
-  /** The metrics whose native histogram samples were skipped. */
-  readonly nativeHistograms = new Set<string>();
   readonly #reader: RemoteReader;
 
   private constructor(
@@ -103,30 +111,45 @@ export class PrometheusSource {
     return readMetadata(this.client);
   }
 
-  /** @throws {Fault} */
-  async *read(instance: string, range: TimeRange): AsyncGenerator<SourceSeries> {
+  /** @param needsHistograms false if the first histogram of a series is enough. @throws {Fault} */
+  async *read(instance: string, range: TimeRange, needsHistograms = true): AsyncGenerator<SourceSeries> {
     for (const { matchers, added } of this.selections) {
-      const stored = this.#reader.read([storedValueMatcher('instance', instance), ...matchers], range);
+      const stored = this.#reader.read(
+        [storedValueMatcher('instance', instance), ...matchers],
+        range,
+        needsHistograms,
+      );
       for await (const chunked of this.bounds?.join(stored) ?? stored) {
         for (const [name, value] of added)
           if (chunked.labels.get(name) === value) chunked.labels.delete(name);
-        const series = this.#decode(chunked, range);
+        const series = decodeSeries(chunked, range);
         if (series !== undefined) yield series;
       }
     }
   }
+}
 
-  #decode({ labels, chunks }: ChunkedSeries, range: TimeRange): SourceSeries | undefined {
-    const { __name__: name = '', ...others } = Object.fromEntries(labels);
-    const key = formatSeriesKey(name, others);
-    const parts: SampleSeries[] = [];
-    for (const { encoding, data } of chunks) {
-      if (encoding === XOR_ENCODING) parts.push(decodeXorChunk(key, data));
-      else this.nativeHistograms.add(name);
-    }
-    const series = parts.length === 0 ? undefined : samplesWithin(mergeSeries(parts), range);
-    return series && { ...series, hostId: hostOfSeries((label) => labels.get(label)) };
-  }
+function decodeSeries(series: ChunkedSeries, range: TimeRange): SourceSeries | undefined {
+  const labels = Object.fromEntries(series.labels);
+  const { __name__: name = '', ...others } = labels;
+  const key = formatSeriesKey(name, others);
+  const hostId = hostOfSeries((label) => series.labels.get(label));
+  const { chunks, histograms = [] } = series;
+  const parts = chunks
+    .filter(({ encoding }) => encoding === XOR_ENCODING)
+    .map(({ data }) => decodeXorChunk(key, data));
+  const floats = parts.length === 0 ? undefined : samplesWithin(mergeSeries(parts), range);
+  if (parts.length === chunks.length && histograms.length === 0) return floats && { ...floats, hostId };
+  const samples = decodeHistograms(series).filter(
+    ({ timeMs }) => timeMs >= range.startMs && timeMs < range.endMs,
+  );
+  return { key, ...NO_FLOATS, ...floats, hostId, histograms: { labels, samples } };
+}
+
+function* decodeHistograms({ chunks, histograms = [] }: ChunkedSeries): Generator<HistogramSample> {
+  for (const { encoding, data } of chunks)
+    if (encoding !== XOR_ENCODING) yield* decodeHistogramChunk(encoding, data);
+  yield* histograms;
 }
 
 async function listValues(client: SourceClient, label: string): Promise<string[]> {

@@ -1,6 +1,6 @@
 /**
- * Reads series as XOR chunks. After the first response in another encoding, it requests plain samples, which
- * every server supports, and compresses them itself.
+ * Reads series as chunks. After the first response in an unknown encoding, it requests plain samples, which
+ * every server supports, and compresses their floats itself.
  */
 import { Fault } from '@ringwatch/kernel';
 import { sortByLabels, type Matcher } from '@ringwatch/promql';
@@ -8,6 +8,7 @@ import {
   decodeSampledResponse,
   encodeReadRequest,
   encodeXorChunk,
+  HISTOGRAM_ENCODINGS,
   readSeries,
   splitSamples,
   XOR_ENCODING,
@@ -23,15 +24,13 @@ export interface TimeRange {
   readonly endMs: number;
 }
 
-const HISTOGRAM_ENCODING = 2;
-const FLOAT_HISTOGRAM_ENCODING = 3;
-const KNOWN_ENCODINGS = new Set([XOR_ENCODING, HISTOGRAM_ENCODING, FLOAT_HISTOGRAM_ENCODING]);
+const KNOWN_ENCODINGS = new Set([XOR_ENCODING, ...Object.values(HISTOGRAM_ENCODINGS)]);
 /** A sampled response is one message, so its range is halved until it fits. */
 const SAMPLED_BYTES_MAX = 64 * 1024 * 1024;
 const SAMPLED_SPAN_MS = { min: 60_000, max: 2 * 3_600_000 };
 /** The limit on the chunks that one read makes from samples. */
 const HELD_BYTES_MAX = 512 * 1024 * 1024;
-/** The estimated size of the objects of a chunk. */
+/** The estimated size of the objects of a chunk or a histogram. */
 const CHUNK_BYTES = 200;
 const CHUNK_SAMPLES = 10_000;
 
@@ -40,8 +39,16 @@ export class RemoteReader {
 
   constructor(private readonly client: SourceClient) {}
 
-  /** Yields each series once, in label order. Each chunk is XOR or has native histograms. @throws {Fault} */
-  async *read(matchers: readonly Matcher[], range: TimeRange): AsyncGenerator<ChunkedSeries> {
+  /**
+   * Yields each series once, in label order. Each chunk is XOR or has native histograms.
+   * @param needsHistograms false if the first histogram of a series is enough.
+   * @throws {Fault}
+   */
+  async *read(
+    matchers: readonly Matcher[],
+    range: TimeRange,
+    needsHistograms: boolean,
+  ): AsyncGenerator<ChunkedSeries> {
     const yielded = new Set<string>();
     try {
       if (!this.#needsSamples) return yield* this.#readChunks(matchers, range, yielded);
@@ -49,7 +56,7 @@ export class RemoteReader {
       if (!(error instanceof Fault) || error.code !== 'unimplemented') throw error;
       this.#needsSamples = true;
     }
-    for (const series of await this.#readSamples(matchers, range))
+    for (const series of await this.#readSamples(matchers, range, needsHistograms))
       if (!yielded.has(identify(series))) yield series;
   }
 
@@ -77,13 +84,19 @@ export class RemoteReader {
     if (open !== undefined) yield open.series;
   }
 
-  async #readSamples(matchers: readonly Matcher[], range: TimeRange): Promise<ChunkedSeries[]> {
+  async #readSamples(
+    matchers: readonly Matcher[],
+    range: TimeRange,
+    needsHistograms: boolean,
+  ): Promise<ChunkedSeries[]> {
     const held = new Map<string, ChunkedSeries>();
     let bytes = 0;
     for await (const part of this.#readSpans(matchers, range)) {
       const id = identify(part);
       const series = held.getOrInsertComputed(id, () => ({ labels: part.labels, chunks: [] }));
-      if (part.hasHistograms) series.chunks.push({ encoding: HISTOGRAM_ENCODING, data: new Uint8Array() });
+      const histograms = needsHistograms ? part.histograms : part.histograms.slice(0, 1);
+      series.histograms = [...(series.histograms ?? []), ...histograms];
+      for (const { field } of histograms) bytes += CHUNK_BYTES + field.length;
       for (const samples of splitSamples(part, CHUNK_SAMPLES)) {
         const data = encodeXorChunk(samples);
         series.chunks.push({ encoding: XOR_ENCODING, data });

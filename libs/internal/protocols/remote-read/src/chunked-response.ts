@@ -2,6 +2,7 @@
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { BYTES, fieldsOf, ProtoReader, tagOf, VARINT } from '@ringwatch/remote-write';
 import { checkResponse, corruptResponse, readBytes, readItems, readLabel, readNested } from './fields.ts';
+import type { HistogramSample } from './histogram-field.ts';
 import { splitSamples, type Samples } from './samples.ts';
 import { XOR_ENCODING } from './xor-chunk.ts';
 import { encodeXorChunk } from './xor-encoder.ts';
@@ -16,6 +17,8 @@ interface Chunk {
 export interface ChunkedSeries {
   readonly labels: Map<string, string>;
   readonly chunks: Chunk[];
+  /** Native histograms that came from a sampled response. */
+  histograms?: readonly HistogramSample[];
 }
 
 /** The size of Prometheus' own chunks. */

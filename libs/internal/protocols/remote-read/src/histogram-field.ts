@@ -4,6 +4,13 @@
  */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import type { Histogram } from '@ringwatch/promql/internal/histograms';
+import { STALE_HIGH, STALE_LOW } from './samples.ts';
+
+export interface HistogramSample {
+  readonly timeMs: number;
+  /** A field of a series' message, which is the same in remote_write 1.0. */
+  readonly field: Uint8Array;
+}
 
 /** In the order of their codes. */
 const RESET_HINTS = ['unknown', 'reset', 'not_reset', 'gauge'] as const;
@@ -33,6 +40,13 @@ export function encodeHistogramField(timeMs: number, histogram: Histogram): Uint
   writer.tag(15, WireType.Varint).int64(timeMs);
   writeDoubles(writer, 16, histogram.customBounds ?? []);
   return writer.join().finish();
+}
+
+/** The field of a staleness marker. */
+export function encodeStaleField(timeMs: number): Uint8Array {
+  const writer = new BinaryWriter().tag(4, WireType.LengthDelimited).fork();
+  writer.tag(3, WireType.Bit64).fixed32(STALE_LOW).fixed32(STALE_HIGH);
+  return writer.tag(15, WireType.Varint).int64(timeMs).join().finish();
 }
 
 /** Prometheus requires the buckets of an integer histogram to add up to its count. */

@@ -7,7 +7,8 @@ export {
   type ChunkedSeries,
 } from './chunked-response.ts';
 export { encodeFieldHeader, encodeLabelFields } from './fields.ts';
-export { encodeHistogramField } from './histogram-field.ts';
+export { decodeHistogramChunk, HISTOGRAM_ENCODINGS } from './histogram-chunk.ts';
+export { encodeHistogramField, encodeStaleField, type HistogramSample } from './histogram-field.ts';
 export {
   decodeReadRequest,
   encodeReadRequest,

@@ -1,6 +1,7 @@
 /** The sampled response: one compressed message with the plain samples of all queries. */
 import { BYTES, fieldsOf, FIXED64, ProtoReader, tagOf, uncompress, VARINT } from '@ringwatch/remote-write';
 import { checkResponse, readItems, readLabel, readNested } from './fields.ts';
+import type { HistogramSample } from './histogram-field.ts';
 import { STALE_HIGH, STALE_LOW, writeValue, type Samples } from './samples.ts';
 
 /** The media type of a request and of a sampled response. */
@@ -8,7 +9,7 @@ export const PROTOBUF_TYPE = 'application/x-protobuf';
 
 export interface SampledSeries extends Samples {
   readonly labels: Map<string, string>;
-  readonly hasHistograms: boolean;
+  readonly histograms: readonly HistogramSample[];
 }
 
 interface Columns {
@@ -51,22 +52,33 @@ export function decodeSampledSeries(message: Buffer): SampledSeries {
   const reader = new ProtoReader(message);
   const labels = new Map<string, string>();
   const columns: Columns = { timestamps: [], values: [], stale: [] };
-  let hasHistograms = false;
+  const histograms: HistogramSample[] = [];
   while (reader.hasField) {
+    const { at } = reader;
     const tag = reader.varint();
-    hasHistograms ||= tag === tagOf(4, BYTES);
     if (tag === tagOf(1, BYTES)) readLabel(reader, labels);
     else if (tag === tagOf(2, BYTES)) readSample(reader, columns);
-    else reader.skip(tag, fieldsOf(1, 2));
+    else if (tag === tagOf(4, BYTES)) histograms.push(readHistogram(reader, at));
+    else reader.skip(tag, fieldsOf(1, 2, 4));
   }
   checkResponse(reader);
   return {
     labels,
-    hasHistograms,
+    histograms,
     timestamps: Float64Array.from(columns.timestamps),
     values: Float64Array.from(columns.values),
     stale: columns.stale.includes(1) ? Uint8Array.from(columns.stale) : undefined,
   };
+}
+
+/** The field is copied, so that it does not keep the whole response in memory. @param from its start. */
+function readHistogram(reader: ProtoReader, from: number): HistogramSample {
+  let timeMs = 0;
+  readNested(reader, (tag) => {
+    if (tag === tagOf(15, VARINT)) timeMs = reader.varint();
+    else reader.skip(tag, fieldsOf(15));
+  });
+  return { timeMs, field: Buffer.from(reader.bytes.subarray(from, reader.at)) };
 }
 
 function readSample(reader: ProtoReader, { timestamps, values, stale }: Columns): void {

@@ -44,8 +44,11 @@ export class BackupRoutes {
     await withRetries(() => this.broker.request('POST', 'backup/rollups', { headers: {}, value }));
   }
 
-  async backfill(value: Buffer): Promise<BrokerResponses['backfill']> {
-    const response = await withRetries(() => this.broker.request('POST', 'backfill', { headers: {}, value }));
+  async backfill(
+    value: Buffer,
+    path: 'backfill' | 'backfill/histograms' = 'backfill',
+  ): Promise<BrokerResponses['backfill']> {
+    const response = await withRetries(() => this.broker.request('POST', path, { headers: {}, value }));
     return response as BrokerResponses['backfill'];
   }
 

@@ -121,8 +121,8 @@ describe('a series with a float and then a histogram', () => {
     const { data, end } = await read('{instance="db-2"}', true, true);
     expect(end.isSampledFallback).toBe(true);
     expect(decodeSampledResponse(Buffer.concat(data), Infinity).flat()).toMatchObject([
-      { values: Float64Array.of(5), hasHistograms: true },
-      { values: Float64Array.of(), hasHistograms: true },
+      { values: Float64Array.of(5), histograms: [{ timeMs: expect.any(Number) }] },
+      { values: Float64Array.of(), histograms: [{ timeMs: expect.any(Number) }] },
     ]);
     expect((await read('load', true, true)).end.isSampledFallback).toBeUndefined();
   });
