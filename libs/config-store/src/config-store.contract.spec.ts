@@ -174,7 +174,9 @@ describeEach(`configuration on a real Consul and %s ${missing}`, (topology) => {
       await sees(reader, 500);
       await store.delete('brokers', 'settings');
       await vi.waitFor(() => expect(reader.get('brokers', 'settings').value).toBeUndefined(), VISIBLE_MS);
-      expect((await openReader()).get('brokers', 'settings').value).toBeUndefined();
+      // A reader serves its snapshot until a source responds, and the snapshot may precede the deletion.
+      const returned = await openReader();
+      await vi.waitFor(() => expect(returned.get('brokers', 'settings').value).toBeUndefined(), VISIBLE_MS);
       await expect(store.get('brokers', 'settings')).rejects.toMatchObject({ code: 'not_found' });
     });
 
