@@ -17,6 +17,7 @@ const tempRoot = fileURLToPath(new URL('tools/temp-root.ts', import.meta.url));
 const SETUP_FILES = [
   new URL('tools/own-source-maps.ts', import.meta.url),
   new URL('tools/share-compile-cache.ts', import.meta.url),
+  new URL('tools/usual-umask.ts', import.meta.url),
   new URL('tools/wait-timeout.ts', import.meta.url),
   new URL('tools/property-seed.ts', import.meta.url),
 ].map((url) => fileURLToPath(url));
