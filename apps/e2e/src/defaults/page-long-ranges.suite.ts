@@ -7,6 +7,7 @@ import { request, requestOf } from '../json-request.ts';
 import type { Launched } from '../launcher.ts';
 import { accessibilityProblems } from '../page/accessibility.ts';
 import { legendOf } from '../page/chart-legend.ts';
+import { until } from '../until.ts';
 import { openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 30_000 };
@@ -16,6 +17,8 @@ const DAY = `from=${END - 86_400}&to=${END}`;
 const HOSTS = 120;
 /** `day-0` is fully busy for two minutes from this time, and has a high load in one report. */
 const PEAK = END - 240;
+/** Twice the duration below which the slow-query log omits a query. */
+const LOGGED_MS = 2_000;
 
 let system: Launched;
 let page: Page;
@@ -47,6 +50,30 @@ function outcomesOf(name: string): string[] {
   return own.map((line) => (JSON.parse(line) as { outcome: string }).outcome);
 }
 
+async function countRunningQueries(): Promise<number> {
+  const brokers = new Set(system.output().match(/(?<=broker\S*\s+)http:\/\/\S+/g));
+  let count = 0;
+  for (const broker of brokers) {
+    const text = await (await fetch(`${broker}/metrics`)).text();
+    count += Number(/^ringwatch_queries_active\S* (\d+)/m.exec(text)?.[1]);
+  }
+  return count;
+}
+
+/**
+ * Waits until the brokers have run `count` queries for long enough to log them. The page's progress does not
+ * show this, because it also counts earlier requests and the time before a request reaches a broker.
+ */
+async function waitForSlowQueries(count: number): Promise<void> {
+  let sinceMs = Infinity;
+  const haveRun = async (): Promise<boolean> => {
+    const isRunning = (await countRunningQueries()) >= count;
+    sinceMs = isRunning ? Math.min(sinceMs, performance.now()) : Infinity;
+    return performance.now() - sinceMs >= LOGGED_MS;
+  };
+  await until(`${count} slow queries`, haveRun, { timeoutMs: WAIT.timeout, intervalMs: 50 });
+}
+
 /** Returns a handler that sends an {@link endlessQuery} in place of the request's own expression. */
 function replaceQuery(parameter: string, name: string): (route: Route) => Promise<void> {
   return (route) => {
@@ -58,7 +85,6 @@ function replaceQuery(parameter: string, name: string): (route: Route) => Promis
 
 const overview = (index: number): Locator => page.locator('.overview section.chart').nth(index);
 const isOverview = (url: URL): boolean => url.searchParams.get('query')?.startsWith('topk(') ?? false;
-/** The slow-query log omits a query of less than a second. */
 const waitForSeconds = (within: Locator): Promise<void> =>
   within.locator('.query-progress', { hasText: /^\s*([2-9]|\d\d) s$/ }).waitFor(WAIT);
 
@@ -100,6 +126,7 @@ test('a slow overview shows its progress, and another range cancels its query in
   await page.route(isOverview, replaceQuery('query', 'endless-overview'));
   await page.goto(`${system.url}?find=day-&${DAY}`);
   await waitForSeconds(overview(0));
+  await waitForSlowQueries(1);
   expect(await accessibilityProblems(page)).toEqual([]);
   await chooseHour();
   await expect.poll(() => outcomesOf('endless-overview'), WAIT).toEqual(['cancelled']);
@@ -116,6 +143,7 @@ test('slow sparklines delay neither the ranking nor the chart, and another range
   await waitForSeconds(page.locator('.page-head'));
   expect(await page.locator('.top-table tbody .since').textContent()).toBe('Loading …');
   expect(await page.locator('main').getAttribute('aria-busy')).toBe('false');
+  await waitForSlowQueries(1);
   await chooseHour();
   await expect.poll(() => outcomesOf('endless-history'), WAIT).toEqual(['cancelled']);
 });
@@ -127,6 +155,7 @@ test('the broker cancels a ranking and a batched query after their clients have 
   const batch = fetch(`${system.url}api/v1/batch`, init).then((response) => response.text());
   await page.goto(`${system.url}top?expr=${encodeURIComponent(endlessQuery('endless-ranking'))}&${DAY}`);
   await waitForSeconds(page.locator('.page-head'));
+  await waitForSlowQueries(3);
   left.abort();
   await expect(batch).rejects.toThrow('aborted');
   await page.getByRole('link', { name: 'Explore', exact: true }).click();
