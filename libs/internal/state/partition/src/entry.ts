@@ -10,6 +10,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { Block, gatherBlock, type GatherOptions, type Selection } from '@ringwatch/metrics';
 import type { DeleteSeries, RefillRange } from './deletion/series-deletions.ts';
+import type { RestoredPast } from './past/record-past.ts';
 import { SampleBlock } from './samples/sample-block.ts';
 import type { CatalogueEntry } from './shared-catalogue.ts';
 import type { RetentionEntry } from './applied-retention.ts';
@@ -51,6 +52,8 @@ export interface PartitionSettings {
   readonly newHostsReserve?: number;
   /** If true, a trimmed report from the future does not make its host's current reports late. */
   readonly correctsClock?: boolean;
+  /** The first entry with it marks the upgrade from which `up` has no time limit. */
+  readonly keepsPast?: boolean;
   /** If unset, there is a single storage cluster. */
   readonly storage?: StorageRouting;
 }
@@ -128,6 +131,7 @@ export interface ControlBodies {
   readonly 'refill-claim': RefillRange;
   /** Drops the former routes, if the current routes still date from the log index `since`. */
   readonly detach: { readonly since: number };
+  readonly past: RestoredPast;
 }
 export type ControlKind = keyof ControlBodies;
 
@@ -173,6 +177,7 @@ const KINDS = [
   'retention',
   'retire',
   'detach',
+  'past',
 ] as const;
 /** A multiple of 8, so that offsets in a block keep their alignment in the entry. */
 export const ENTRY_HEADER_BYTES = 16;

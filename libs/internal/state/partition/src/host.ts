@@ -10,6 +10,8 @@
 import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel';
 import { readLabels, type Block, type Labels, type Report } from '@ringwatch/metrics';
 import { recordArrival, runningAtMs, type OldArrivals } from './liveness.ts';
+import { HostPast } from './past/host-past.ts';
+import { DOWN_INTERVALS, UNSTATED_INTERVAL_MS } from './past/report-runs.ts';
 import type { KnownSchema } from './schema-table.ts';
 import { Timeline } from './timeline.ts';
 
@@ -18,12 +20,9 @@ export type HostStatus = 'online' | 'late' | 'offline';
 export type HostKind = 'machine' | 'other';
 
 const LATE_AFTER_INTERVALS = 1.5;
-const OFFLINE_AFTER_INTERVALS = 3;
-/** The interval assumed for a host that does not state one. */
-const UNSTATED_INTERVAL_MS = 60_000;
 /** Tolerated clock skew. Within it, an out-of-order report counts as an older report, not a clock jump. */
 const CLOCK_SLACK_MS = 1_000;
-/** The `up` of an agent ends after this much silence, and so does the alert `HostOffline`. */
+/** After this much silence of its agent, a machine has the status of its node exporter. */
 export const AGENT_SILENCE_MS_MAX = 86_400_000;
 
 /** The times of a host's imported samples, in Unix milliseconds. */
@@ -70,6 +69,8 @@ export interface HostRecord {
   intervalMs: number;
   /** Labels in block encoding. Undefined until the host reports labels. */
   labelBytes: Buffer | undefined;
+  /** The same labels. The object is replaced and never modified. */
+  labels: Labels | undefined;
   latestTimestamp: number;
   /** The highest timestamp seen before the host's clock went back. Cleared once reports pass it again. */
   clockWentBackFrom: number | undefined;
@@ -80,6 +81,7 @@ export interface HostRecord {
   /** Hashes of the schemas that the host used in that hour, plus the last schema it used before. */
   hourSchemas: string[];
   timeline: Timeline;
+  past: HostPast;
   /** Undefined until the host has samples. */
   samples?: HostSampleTimes | undefined;
   /** Undefined unless the host is retired. */
@@ -96,6 +98,7 @@ export function newHost(hostId: string, seenMs: number, index: number): HostReco
     lastSeenMs: seenMs,
     intervalMs: 0,
     labelBytes: undefined,
+    labels: undefined,
     latestTimestamp: Number.NEGATIVE_INFINITY,
     clockWentBackFrom: undefined,
     latestSchema: undefined,
@@ -103,10 +106,28 @@ export function newHost(hostId: string, seenMs: number, index: number): HostReco
     schemaHour: 0,
     hourSchemas: [],
     timeline: new Timeline(),
+    past: new HostPast(),
     samples: undefined,
     retirement: undefined,
     oldArrivals: undefined,
   };
+}
+
+interface ObservedRecord {
+  readonly block: Block;
+  readonly at: number;
+  readonly schema: KnownSchema;
+  /** See {@link readRecordLabels}. */
+  readonly labels: Labels | undefined;
+}
+
+/** Hot path. Returns the labels of the record at offset `at`: the host's own object, if they are equal. */
+export function readRecordLabels(host: HostRecord, block: Block, at: number): Labels | undefined {
+  if (!block.hasLabelsAt(at)) return undefined;
+  const start = block.labelsAt(at);
+  const end = start + block.labelBytesAt(at);
+  const isEqual = host.labelBytes?.compare(block.bytes, start, end) === 0;
+  return isEqual ? host.labels : readLabels(block.bytes.subarray(start, end));
 }
 
 /**
@@ -116,7 +137,7 @@ export function newHost(hostId: string, seenMs: number, index: number): HostReco
  */
 export function observe(
   host: HostRecord,
-  { block, at, schema }: { readonly block: Block; readonly at: number; readonly schema: KnownSchema },
+  { block, at, schema, labels }: ObservedRecord,
   seenMs: number,
   isLate: boolean,
 ): boolean {
@@ -131,7 +152,12 @@ export function observe(
   const clockWentBack = !isLate && host.latestTimestamp * 1_000 > seenMs + CLOCK_SLACK_MS;
   if (timestamp <= host.latestTimestamp && !clockWentBack) return false;
   const valuesAt = block.valuesAt(at);
-  const isRelabelled = block.hasLabelsAt(at) && setLabels(host, block, at);
+  const isRelabelled = labels !== undefined && labels !== host.labels;
+  if (isRelabelled) {
+    const start = block.labelsAt(at);
+    host.labelBytes = copyInto(host.labelBytes, block.bytes, start, start + block.labelBytesAt(at));
+    host.labels = labels;
+  }
   const from = clockWentBack ? host.latestTimestamp : Number.NEGATIVE_INFINITY;
   const furthest = Math.max(host.clockWentBackFrom ?? Number.NEGATIVE_INFINITY, from);
   host.clockWentBackFrom = furthest > timestamp ? furthest : undefined;
@@ -160,15 +186,6 @@ export function clampTimes(host: HostRecord, timeMs: number): void {
   samples.reportedMs = Math.min(samples.reportedMs, timeMs);
 }
 
-/** @returns true if the record's labels differ from the host's. */
-function setLabels(host: HostRecord, block: Block, at: number): boolean {
-  const start = block.labelsAt(at);
-  const end = start + block.labelBytesAt(at);
-  if (host.labelBytes?.compare(block.bytes, start, end) === 0) return false;
-  host.labelBytes = copyInto(host.labelBytes, block.bytes, start, end);
-  return true;
-}
-
 /** Copies the bytes from `start` to `end` into `own`, or into a new buffer if the length differs. */
 function copyInto(own: Buffer | undefined, bytes: Buffer, start: number, end: number): Buffer {
   const target = own?.length === end - start ? own : Buffer.allocUnsafeSlow(end - start);
@@ -184,14 +201,9 @@ export function setLatestSchema(host: HostRecord, schema: KnownSchema | undefine
   host.latestSchema = schema;
 }
 
-/** Returns the host's reporting interval in milliseconds: the stated interval, or one minute. */
-export function intervalOf({ intervalMs }: HostRecord): number {
-  return intervalMs || UNSTATED_INTERVAL_MS;
-}
-
-/** Returns the labels that the host reported last. */
-export function labelsOf({ labelBytes }: HostRecord): Labels | undefined {
-  return labelBytes && readLabels(labelBytes);
+/** Returns the host's reporting interval in milliseconds: the stated or learned interval, or one minute. */
+export function intervalOf(host: HostRecord, unstatedMs = UNSTATED_INTERVAL_MS): number {
+  return host.intervalMs || host.past.learnedMs || unstatedMs;
 }
 
 /** Returns a copy of the host's latest report, with the host's current labels. */
@@ -199,20 +211,20 @@ export function latestOf(host: HostRecord): Report | undefined {
   const { hostId, intervalMs, latestSchema: schema, latestTimestamp: timestamp } = host;
   if (schema === undefined) return undefined;
   const values = Buffer.from(host.latestValues);
-  return { hostId, timestamp, intervalMs, labels: labelsOf(host), schema, values, late: false };
+  return { hostId, timestamp, intervalMs, labels: host.labels, schema, values, late: false };
 }
 
 /**
  * A host is online up to 1.5 intervals after its last report, then late, and offline from 3 intervals on.
- * `unstatedMs` is the interval of a host that does not state one, and of samples. A host with
+ * `unstatedMs` is the interval of a host without a known one, and of samples. A host with
  * both reports and samples has the status of its reports, until they have been silent for a day.
  */
 export function statusOf(host: HostRecord, nowMs: number, unstatedMs = UNSTATED_INTERVAL_MS): HostStatus {
   const silentMs = nowMs - runningAtMs(host);
-  const ofReports = silentMs / (host.intervalMs || unstatedMs);
+  const ofReports = silentMs / intervalOf(host, unstatedMs);
   const ofSamples = (nowMs - (host.samples?.aliveMs ?? Number.NEGATIVE_INFINITY)) / unstatedMs;
   const intervals = silentMs < AGENT_SILENCE_MS_MAX ? ofReports : Math.min(ofReports, ofSamples);
-  if (intervals >= OFFLINE_AFTER_INTERVALS) return 'offline';
+  if (intervals >= DOWN_INTERVALS) return 'offline';
   if (intervals <= LATE_AFTER_INTERVALS) return 'online';
   return hasOnlyFailedScrapes(host) ? 'offline' : 'late';
 }

@@ -39,13 +39,17 @@ export {
   hasReports,
   intervalOf,
   kindOf,
-  labelsOf,
   latestOf,
   statusOf,
   wasNeverOnline,
   type HostKind,
   type HostRecord,
 } from './host.ts';
+export { runningAtMs } from './liveness.ts';
+export { HostPast, type PastTimes } from './past/host-past.ts';
+export { LABEL_PERIODS_MAX } from './past/label-periods.ts';
+export { DORMANT_AFTER_MS, hasOwnUp, type RestoredPast } from './past/record-past.ts';
+export { DOWN_INTERVALS, downMsOf, findRun, RUNS_MAX, type Run } from './past/report-runs.ts';
 export { fingerprintOf, recordFingerprint } from './fingerprint.ts';
 export { QUOTA_RETRY_MS, statusFault } from './status-fault.ts';
 export { roundReports } from './rounding.ts';

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { carriedEntry, controlEntry, reportsEntry, type ControlBodies, type ControlKind } from './entry.ts';
-import { labelsOf, latestOf, statusOf } from './host.ts';
+import { latestOf, statusOf } from './host.ts';
 import { DeleteStatus, PartitionState, ReportStatus } from './partition-state.ts';
 import { SAVED_BYTES } from './timeline.ts';
 import { SnapshotReader, writeSnapshot } from './snapshot.ts';
@@ -138,7 +138,7 @@ function contentOf(state: PartitionState): object {
     timeline.save(locations, 0, appliedIndex);
     return {
       ...rest,
-      labels: labelsOf(host),
+      labels: host.labels,
       latest: latestSchema?.hash,
       locations,
       forgotten: timeline.forgotten,

@@ -18,7 +18,7 @@
  *
  * Tested against a model in partition-state.spec.ts. Hot path: the state is mutated in place.
  */
-import { assert } from '@ringwatch/kernel';
+import { assert, isFromFuture } from '@ringwatch/kernel';
 import type { Block } from '@ringwatch/metrics';
 import { applySeriesDeletion } from './deletion/delete-series.ts';
 import { Mask, toInstant } from './deletion/mask.ts';
@@ -29,13 +29,21 @@ import {
   type Entry,
   type DeleteHosts,
   type PartitionSettings,
-  type RetireHost,
   type TrimLog,
   type Watermark,
 } from './entry.ts';
 import { recordFingerprint, seedOf } from './fingerprint.ts';
-import { clampTimes, followsCorrection, newHost, observe, setLatestSchema, type HostRecord } from './host.ts';
+import {
+  clampTimes,
+  followsCorrection,
+  newHost,
+  observe,
+  readRecordLabels,
+  setLatestSchema,
+  type HostRecord,
+} from './host.ts';
 import { HostTable } from './host-table.ts';
+import { hasOwnUp, isLongSilent, recordEarlyArrival, recordReport, restorePast } from './past/record-past.ts';
 import { admitsSchema, chargeHostQuota } from './quotas.ts';
 import { ReportStatus } from './report-status.ts';
 import { clampRetirement, retire, reviveByReport } from './retirement.ts';
@@ -161,11 +169,15 @@ export class PartitionState {
       case 'forget':
         return this.#deleteHosts(index, entry.body);
       case 'retire':
-        this.#retireHost(entry.body);
+        this.#changeHost(entry.body.hostId, (host) => retire(host, entry.body, this.timeMs));
         return NO_STATUSES;
       case 'carried':
         return this.#applyCarried(index, entry.asOf, entry.block);
+      case 'past':
+        this.#changeHost(entry.body.hostId, (host) => restorePast(host, entry.body));
+        return NO_STATUSES;
       case 'settings':
+        if (entry.body.keepsPast === true && this.settings.keepsPast !== true) this.#findDormantHosts();
         this.settings = entry.body;
         switchStore(this, index, entry.body.storage);
         applyRoutes(this, index, entry.body.storage);
@@ -202,6 +214,7 @@ export class PartitionState {
     for (const host of this.hosts.values()) {
       if (Math.max(host.lastSeenMs, host.retirement?.atMs ?? 0) <= this.timeMs) continue;
       this.beforeChange?.(host);
+      if (isFromFuture(host.latestTimestamp * 1_000, this.timeMs)) recordEarlyArrival(host, this.timeMs);
       clampTimes(host, this.timeMs);
       clampRetirement(host, this.timeMs);
     }
@@ -267,11 +280,20 @@ export class PartitionState {
     }
   }
 
-  #retireHost(request: RetireHost): void {
-    const host = this.hosts.get(request.hostId);
+  #changeHost(hostId: string, change: (host: HostRecord) => void): void {
+    const host = this.hosts.get(hostId);
     if (host === undefined) return;
     this.beforeChange?.(host);
-    retire(host, request, this.timeMs);
+    change(host);
+  }
+
+  /** An upgrade must not raise alerts for the hosts that have long gone. */
+  #findDormantHosts(): void {
+    for (const host of this.hosts.values()) {
+      if (!isLongSilent(host, this.timeMs)) continue;
+      this.beforeChange?.(host);
+      host.past.isDormant = true;
+    }
   }
 
   /** Checks the inactivity condition again: a host may have reported since its deletion was proposed. */
@@ -390,7 +412,12 @@ export class PartitionState {
     if (this.seriesDeletions.claim) this.seriesDeletions.endClaimAt(hostId, toInstant(timestamp));
     this.catalogue.unseal(timestamp);
     const isLate = this.#isLate(host, timestamp);
-    if (observe(host, { block, at, schema }, this.timeMs, isLate)) this.#relabelled.set(host, index);
+    const isFirst = host.latestSchema === undefined;
+    const labels = readRecordLabels(host, block, at);
+    if (observe(host, { block, at, schema, labels }, this.timeMs, isLate)) this.#relabelled.set(host, index);
+    const timeMs = Math.round(timestamp * 1_000);
+    const report = { timeMs, intervalMs: block.intervalMsAt(at), labels, hasUp: hasOwnUp(schema) };
+    recordReport(host, report, { seenMs: this.timeMs, index, isLate, isFirst });
     if (host.samples !== undefined) this.hosts.reindex(host);
     reviveByReport(host, timestamp, this.timeMs);
     this.lastReporters.push(host);

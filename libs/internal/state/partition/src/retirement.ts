@@ -26,6 +26,7 @@ export function retire(host: HostRecord, { by, stoppedMs }: RetireHost, timeMs: 
   const hasSuccessor = stoppedMs !== undefined && toMs(host.latestTimestamp) > stoppedMs;
   if (hasSuccessor) return;
   host.retirement ??= { by, atMs: timeMs, untilMs: stoppedMs ?? estimateSenderTime(host, timeMs) };
+  host.past.addEnd(Math.floor(host.retirement.untilMs));
 }
 
 /** The data in flight from a sender whose clock is ahead is dated after the leader's time. */
@@ -78,6 +79,7 @@ export function clampRetirement(host: HostRecord, timeMs: number): void {
   if (host.retirement === undefined) return;
   const { by, atMs, untilMs } = host.retirement;
   host.retirement = { by, atMs: Math.min(atMs, timeMs), untilMs: Math.min(untilMs, timeMs) };
+  host.past.clampEnds(Math.floor(timeMs));
 }
 
 function reportedMsOf({ samples, lastSeenMs }: HostRecord): number {

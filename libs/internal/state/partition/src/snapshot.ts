@@ -17,10 +17,13 @@
  * samples/sample-frames.ts describes the frames `series` and `metadata`.
  */
 import { Fault } from '@ringwatch/kernel';
+import { readLabels } from '@ringwatch/metrics';
 import type { SavedSeriesDeletions } from './deletion/series-deletions.ts';
 import type { PartitionSettings, Watermark } from './entry.ts';
 import { newHost, setLatestSchema, type HostRecord } from './host.ts';
 import { PartitionState, type DeletedHost } from './partition-state.ts';
+import { HostPast, type SavedPast } from './past/host-past.ts';
+import { beginPast } from './past/record-past.ts';
 import type { SampleStep } from './samples/active-series.ts';
 import { metadataBodies, readMetadata, readSeries, seriesBody } from './samples/sample-frames.ts';
 import type { SavedCatalogue } from './shared-catalogue.ts';
@@ -84,6 +87,8 @@ interface SavedHost {
   /** The highest timestamp that was trimmed. */
   readonly forgotten?: number;
   readonly retirement?: HostRecord['retirement'];
+  /** Omitted for a host without reports, and before cluster version 12. Older builds ignore it. */
+  readonly past?: SavedPast;
 }
 
 /**
@@ -201,7 +206,7 @@ function hostBody(host: HostRecord, firstIndex: number, appliedIndex: number): B
     schemaHour: host.schemaHour,
     hourSchemas: host.hourSchemas,
     ...(labelBytes && { labels: labelBytes.toString('base64') }),
-    ...(latestSchema && { latestSchema: latestSchema.hash, latestTimestamp }),
+    ...(latestSchema && { latestSchema: latestSchema.hash, latestTimestamp, past: host.past.save() }),
     ...(host.clockWentBackFrom !== undefined && { clockWentBackFrom: host.clockWentBackFrom }),
     ...(timeline.forgotten > Number.NEGATIVE_INFINITY && { forgotten: timeline.forgotten }),
     ...(host.retirement && { retirement: host.retirement }),
@@ -297,10 +302,13 @@ function readHost(state: PartitionState, body: Buffer): void {
     retirement: saved.retirement,
   });
   if (saved.labels !== undefined) host.labelBytes = Buffer.from(saved.labels, 'base64');
+  host.labels = host.labelBytes && readLabels(host.labelBytes);
   if (saved.latestSchema !== undefined) {
     setLatestSchema(host, state.schemas.get(saved.latestSchema));
     host.latestTimestamp = saved.latestTimestamp as number;
   }
+  if (saved.past === undefined) beginPast(host);
+  else host.past = HostPast.restore(saved.past);
   const timelineAt = headEnd + valueBytes;
   host.latestValues = Buffer.from(body.subarray(headEnd, timelineAt));
   const forgotten = saved.forgotten ?? Number.NEGATIVE_INFINITY;

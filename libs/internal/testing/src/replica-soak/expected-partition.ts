@@ -102,6 +102,7 @@ export class ExpectedPartition {
         return [];
       case 'watermark':
       case 'retire':
+      case 'past':
       case 'detach':
       case 'delete-series':
       case 'retention':

@@ -1,27 +1,12 @@
 /** How a host's id and labels become labels of its series. */
 import { isSystemHost } from '@ringwatch/kernel';
 import { parseSeriesKey, type Labels as HostLabels, type SeriesKey } from '@ringwatch/metrics';
-import { labelsOf, type HostRecord } from '@ringwatch/partition';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { REPORT_JOB, SYSTEM_JOB } from '@ringwatch/samples';
 
 export const INSTANCE = 'instance';
 /** Prometheus gives this prefix to a scraped label that clashes with a target label. */
 const EXPORTED = 'exported_';
-
-/** Each entry has a copy of the encoded labels, because a host overwrites them in place. */
-const decodedLabels = new WeakMap<HostRecord, { readonly bytes: Uint8Array; readonly labels: HostLabels }>();
-
-/** The host's current labels. They are decoded once, not in every scan. */
-export function cachedLabelsOf(host: HostRecord): HostLabels {
-  const { labelBytes } = host;
-  if (labelBytes === undefined) return {};
-  const known = decodedLabels.get(host);
-  if (known !== undefined && labelBytes.equals(known.bytes)) return known.labels;
-  const labels = labelsOf(host) ?? {};
-  decodedLabels.set(host, { bytes: new Uint8Array(labelBytes), labels });
-  return labels;
-}
 
 /** A stored key may not be valid today; it then counts as a plain metric name. */
 export function parseStoredKey(key: string): SeriesKey {
@@ -33,7 +18,7 @@ export function parseStoredKey(key: string): SeriesKey {
 }
 
 /** The labels that all series of a host carry: `instance`, `job` and the host's own labels. */
-export function targetLabels(hostId: string, hostLabels: HostLabels): Labels {
+export function targetLabels(hostId: string, hostLabels: HostLabels = {}): Labels {
   const labels: Record<string, string> = Object.create(null);
   labels[INSTANCE] = hostId;
   labels['job'] = isSystemHost(hostId) ? SYSTEM_JOB : REPORT_JOB;
@@ -47,6 +32,20 @@ export function seriesLabels(target: Labels, key: SeriesKey): Labels {
   labels[METRIC_NAME] = key.name;
   addLabels(labels, key.labels);
   return labels;
+}
+
+/** Undoes {@link seriesLabels}. A label that has the prefix for a label of the target counts as renamed. */
+export function keyOfLabels(target: Labels, labels: Labels): SeriesKey {
+  const own = Object.entries(labels).filter(([name]) => name !== METRIC_NAME && !(name in target));
+  const restore = (name: string): string =>
+    name.startsWith(EXPORTED) && name.slice(EXPORTED.length) in target ? name.slice(EXPORTED.length) : name;
+  return { name: labels[METRIC_NAME] ?? '', labels: own.map(([name, value]) => [restore(name), value]) };
+}
+
+/** Whether a label of a series may depend on the labels of its host, if their names are among these. */
+export function dependsOnHost(name: string, hostLabelNames: ReadonlySet<string>): boolean {
+  if (name === METRIC_NAME || name === INSTANCE || name === 'job') return false;
+  return hostLabelNames.has(name) || name.startsWith(EXPORTED);
 }
 
 /** One of the {@link seriesLabels}, mostly without building them. */

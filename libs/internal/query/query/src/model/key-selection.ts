@@ -11,7 +11,6 @@ import {
   SeriesSelector,
   type Schema,
 } from '@ringwatch/metrics';
-import { UP } from './up.ts';
 
 /** The number of keys whose outcome is cached. */
 const CACHED_KEYS_MAX = 100_000;
@@ -20,19 +19,15 @@ const NO_KEYS: readonly string[] = [];
 export interface KeyRequest {
   /** The metrics of a typed query. Undefined or empty: all keys. */
   readonly metrics?: readonly string[] | undefined;
-  /** Whether a report's own key `up` is selected. Undefined: as any other key. */
-  readonly reportedUp?: 'excluded' | 'only' | undefined;
 }
 
 export class KeySelection {
-  readonly #reportedUp: KeyRequest['reportedUp'];
   readonly #metrics: readonly { readonly selector: SeriesSelector; readonly exactKey: string }[];
   readonly #bySchema: MetricSelection | undefined;
   /** By key: the result of {@link preferredTo}, or null if no metric selects the key. */
   readonly #outcomes = new Map<string, readonly string[] | null>();
 
-  constructor({ metrics = NO_KEYS, reportedUp }: KeyRequest) {
-    this.#reportedUp = reportedUp;
+  constructor({ metrics = NO_KEYS }: KeyRequest) {
     this.#metrics = metrics.map((metric) => ({
       selector: new SeriesSelector(metric),
       exactKey: queriedSeriesKey(metric),
@@ -42,13 +37,12 @@ export class KeySelection {
 
   /** Returns the selected keys of a report. */
   keysIn(schema: Schema): readonly string[] {
-    const { keys } = this.#bySchema?.of(schema).schema ?? schema;
-    return keys.filter((key) => this.#passesUpRule(key));
+    return (this.#bySchema?.of(schema).schema ?? schema).keys;
   }
 
   /** Whether the key is selected in any report. */
   maySelect(key: string): boolean {
-    return this.#passesUpRule(key) && this.#outcomeOf(key) !== null;
+    return this.#outcomeOf(key) !== null;
   }
 
   /** A fallback is not selected in a report that has all of the returned keys. Any other key has none. */
@@ -59,10 +53,6 @@ export class KeySelection {
   /** Whether a metric names exactly this key. */
   isExact(key: string): boolean {
     return this.#metrics.some(({ exactKey }) => exactKey === key);
-  }
-
-  #passesUpRule(key: string): boolean {
-    return key === UP ? this.#reportedUp !== 'excluded' : this.#reportedUp !== 'only';
   }
 
   #outcomeOf(key: string): readonly string[] | null {

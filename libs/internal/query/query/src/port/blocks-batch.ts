@@ -15,10 +15,7 @@ export interface BlocksRequest extends Pick<
   readonly avoidsLosses?: boolean;
 }
 
-export type ReportingHost = Pick<
-  ScannedHost,
-  'hostId' | 'labels' | 'intervalMs' | 'newest' | 'latestUp' | 'arrivedMs'
->;
+export type ReportingHost = Pick<ScannedHost, 'hostId' | 'labels'>;
 
 /** A selected host whose samples may have expired, or been evicted, within the range. */
 export interface ExpiredHost {

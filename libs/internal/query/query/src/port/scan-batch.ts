@@ -3,6 +3,7 @@ import type { BlockMark, Labels } from '@ringwatch/metrics';
 import type { Matcher } from '@ringwatch/promql';
 import type { RowRank } from '@ringwatch/replica';
 import type { TimeSpan } from '@ringwatch/series-index';
+import type { Past, PastRequest } from '../model/past.ts';
 import type { RollupPart, RollupRequest } from '../model/rollup-request.ts';
 import type { BatchCompleteness } from './batch-completeness.ts';
 import type { ImportedPart } from './imported-part.ts';
@@ -40,6 +41,8 @@ export interface ScanRequest {
   readonly ignoresExpiry?: boolean;
   /** True if the caller has all imported samples of the hosts' log entries, so the scan may omit them. */
   readonly skipsLog?: boolean;
+  /** For the content `latest`: returns only the hosts that this request needs, with their pasts. */
+  readonly pasts?: PastRequest | undefined;
   /** Adds hourly rollups. */
   readonly rollups?: RollupRequest | undefined;
   /** The raw history blocks that the caller reads itself. Another broker reads all of its blocks. */
@@ -99,10 +102,8 @@ export interface ScannedHost {
   readonly intervalMs: number;
   /** The timestamp of the host's newest report, in Unix seconds. */
   readonly newest: number;
-  /** For the content `reports`: the value of `up` in the latest report, or NaN if it has none. */
-  readonly latestUp?: number;
-  /** The arrival of the host's latest report, in Unix milliseconds. Set if that report is from the future. */
-  readonly arrivedMs?: number;
+  /** See {@link ScanRequest.pasts}. A broker before cluster version 12 omits it. */
+  readonly past?: Past;
   /** The sizes of this part's chunks, which are consecutive in `ScanBatch.bytes`. */
   readonly chunkBytes: readonly number[];
   /** Rows of chunks count only before this time. */

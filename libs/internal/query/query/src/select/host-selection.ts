@@ -3,12 +3,15 @@ import type { Range } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import type { SeriesKey } from '@ringwatch/metrics';
 import type { Labels } from '@ringwatch/promql';
+import type { TimeRange } from '../model/expiry.ts';
 import { parseStoredKey, seriesLabels, targetLabels } from '../model/host-labels.ts';
-import { HOUR_SECONDS, ROLLUP_SECONDS } from '../model/hours.ts';
+import { HOUR_SECONDS, ROLLUP_SECONDS, toSpan } from '../model/hours.ts';
 import { labelsOfKey } from '../model/key-labels.ts';
+import { findLabelSpans, hasLabels, type Past } from '../model/past.ts';
 import { CohortSet, type CohortsBatch, type CohortsRequest, type SampleSpan } from '../port/host-batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
 import type { SeriesGroup } from './select-metrics.ts';
+import { selectPasts } from './select.ts';
 
 /** The summaries and rollups of one query, counted once per host: some seconds of work. */
 const HOST_SUMMARIES_MAX = 10_000_000;
@@ -20,6 +23,47 @@ export async function selectHosts(context: QueryContext, request: CohortsRequest
   for (const source of context.sources.stored)
     for await (const batch of source.hosts?.(context, request) ?? []) batches.push(batch);
   return new HostSelection(batches, request.scope);
+}
+
+/** Some reports of a host that had other labels during a query's range. */
+export interface RelabelledGroup extends SeriesGroup, TimeRange {
+  readonly target: Labels;
+}
+
+/**
+ * Finds the hosts whose labels in the range were not their present ones.
+ * @returns their ids, and a group for each time in which one of them had the request's labels.
+ */
+export async function selectRelabelled(
+  context: QueryContext,
+  { labels = {}, ...request }: CohortsRequest,
+  range: Range,
+): Promise<{ readonly hostIds: ReadonlySet<string>; readonly groups: readonly RelabelledGroup[] }> {
+  const span = toSpan(range);
+  const usesLabels = request.needsLabels === true || Object.keys(labels).length > 0;
+  const { scope, hostIds: wanted, metrics } = request;
+  const pasts = usesLabels
+    ? await selectPasts(context, { ...span, scope, hostIds: wanted, needs: 'relabelled' })
+    : [];
+  const byHost = new Map(pasts.map((past) => [past.hostId, past]));
+  const hostIds = new Set(byHost.keys());
+  if (hostIds.size === 0) return { hostIds, groups: [] };
+  const { cohorts } = await selectHosts(context, { scope, metrics, hostIds: [...hostIds] });
+  const groups = cohorts.flatMap((cohort) =>
+    cohort.hostIds.flatMap((hostId) =>
+      findLabelSpans(byHost.get(hostId) as Past, span)
+        .filter((own) => hasLabels(own.labels, labels))
+        .map(({ startMs, endMs, target }) => ({
+          ...cohort,
+          hostIds: [hostId],
+          target,
+          // The times of reports are rounded to milliseconds.
+          start: startMs === span.startMs ? range.start : (startMs - 0.5) / 1_000,
+          end: endMs === span.endMs ? range.end : (endMs + 0.5) / 1_000,
+        })),
+    ),
+  );
+  return { hostIds, groups };
 }
 
 export class HostSelection {
@@ -57,11 +101,12 @@ export class HostSelection {
   }
 
   /** The labels that PromQL gives a series. The request must have set `needsLabels`. */
-  labelsOf({ origin }: SeriesGroup, hostId: string, key: string): Labels {
-    if (origin === 'imported') return labelsOfKey(key);
+  labelsOf(group: SeriesGroup | RelabelledGroup, hostId: string, key: string): Labels {
+    if (group.origin === 'imported') return labelsOfKey(key);
     let parsed = this.#keys.get(key);
     if (parsed === undefined) this.#keys.set(key, (parsed = parseStoredKey(key)));
-    return seriesLabels(targetLabels(hostId, this.#hostLabels.get(hostId) ?? {}), parsed);
+    const target = 'target' in group ? group.target : targetLabels(hostId, this.#hostLabels.get(hostId));
+    return seriesLabels(target, parsed);
   }
 
   /**

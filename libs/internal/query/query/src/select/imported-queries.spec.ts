@@ -12,7 +12,7 @@ const WAIT = { name: 'wait_seconds', type: 'summary', help: 'Lock waits.', unit:
 async function fleet() {
   const bench = new QueryBench();
   const startMs = bench.now * 1_000;
-  await bench.submit(reportOf('web-1', bench.now, { load: 1 }, { role: 'web' }));
+  await bench.submit({ ...reportOf('web-1', bench.now, { load: 1 }, { role: 'web' }), intervalMs: 60_000 });
   await submitSamples(bench, [[WEB, startMs, 2]]);
   await bench.advance(90);
   await submitSamples(bench, [

@@ -1,6 +1,7 @@
 /** Splits a request among the sources: each source receives the slices that the earlier sources have left. */
 import { HostScope } from '@ringwatch/access';
 import { PART_LABEL, refusePartMatchers } from '@ringwatch/samples';
+import type { Past, PastRequest } from '../model/past.ts';
 import { intersectionOf, possibleHostsOf } from '../model/selector-hosts.ts';
 import { isEmptyBatch, SEVERAL_HOSTS, type Batch, type SeriesOrigin } from '../sources/batch.ts';
 import { isListingFull } from '../sources/listings.ts';
@@ -23,6 +24,7 @@ import { mergeStreams } from './merge.ts';
 export class Planner<R extends Selector> {
   readonly #whole: Slice;
   readonly #hosts: ReadonlySet<string> | undefined;
+  readonly #excepted: ReadonlySet<string> | undefined;
   readonly #scope: HostScope | undefined;
 
   constructor(
@@ -36,10 +38,12 @@ export class Planner<R extends Selector> {
     const hostIds = intersectionOf(origin === 'reported' ? possible.reported : possible.all, request.hostIds);
     this.#whole = { startMs, endMs, hostIds };
     this.#hosts = hostIds && new Set(hostIds);
+    this.#excepted = request.exceptReportsOf && new Set(request.exceptReportsOf);
     this.#scope = scope && new HostScope(scope);
   }
 
   admits(hostId: string, origin: SeriesOrigin): boolean {
+    if (origin === 'reported' && this.#excepted?.has(hostId) === true) return false;
     const isRequested = this.#hosts?.has(hostId) ?? true;
     const isPermitted = this.#scope?.has(hostId) ?? true;
     return isRequested && isPermitted && origin === (this.request.origin ?? origin);
@@ -88,6 +92,15 @@ export class Planner<R extends Selector> {
     return slices;
   }
 
+  async findPasts(this: Planner<Selector & PastRequest>): Promise<Past[]> {
+    const found: Past[] = [];
+    let slices = this.#initialSlices();
+    for (const source of this.context.sources.stored)
+      if (source.pasts !== undefined && slices.length > 0)
+        slices = await source.pasts(this.#readOf(source, slices), found);
+    return found;
+  }
+
   #initialSlices(): readonly Slice[] {
     return this.#hosts?.size === 0 ? [] : [this.#whole];
   }
@@ -101,8 +114,16 @@ export class Planner<R extends Selector> {
       slices,
       feedback,
       admits: (hostId, origin) => this.admits(hostId, origin),
-      selectWrapped: (inner) =>
-        new Planner(context, inner, feedback).select(stored.slice(stored.indexOf(source) + 1)),
+      selectWrapped: (inner, own = feedback) =>
+        new Planner(context, inner, own).select(stored.slice(stored.indexOf(source) + 1)),
+      listWrapped: async (inner, listing) => {
+        await new Planner(context, inner).list(stored.slice(stored.indexOf(source) + 1), listing);
+      },
+      readPasts: (needs, { startMs, endMs } = request) => {
+        const { matchers, scope, hostIds } = request;
+        const reported = { startMs, endMs, matchers, scope, hostIds, origin: 'reported', needs } as const;
+        return new Planner(context, reported).findPasts();
+      },
       listStored: async (inner, listing) => {
         await new Planner(context, inner).list(stored, listing);
       },

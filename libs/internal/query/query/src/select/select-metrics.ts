@@ -5,7 +5,6 @@ import { nameMatcher } from '../model/alias-selector.ts';
 import { expiredGaps, type TimeRange } from '../model/expiry.ts';
 import { parseStoredKey } from '../model/host-labels.ts';
 import { toSpan } from '../model/hours.ts';
-import { UP } from '../model/up.ts';
 import type { Cohort } from '../port/host-batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
 import type { Feedback, Intervals, Selector, SeriesRequest, SummaryHints } from '../sources/source.ts';
@@ -77,8 +76,8 @@ function importedSelectors({ metrics, intervals, needed }: MetricsRequest): Metr
 function reportedSelector(summaries: SummaryHints, { addReports }: SeriesSink): MetricSelector {
   const { metrics } = summaries;
   const matchers = nameMatchers(metrics);
-  // The meaning of labels depends on each report's other keys, and only reports have the reported `up`.
-  const areNames = matchers.length > 0 && metrics.every((metric) => !metric.includes('{') && metric !== UP);
+  // The meaning of labels depends on each report's other keys.
+  const areNames = matchers.length > 0 && metrics.every((metric) => !metric.includes('{'));
   return {
     matchers,
     summaries,

@@ -1,10 +1,18 @@
 /** The entry points through which every consumer reads series. */
 import type { Labels, Matcher } from '@ringwatch/promql';
+import type { Past, PastRequest } from '../model/past.ts';
 import type { RevisionsBatch, RevisionsRequest } from '../port/revision-batch.ts';
-import { ALIAS_SOURCE } from '../sources/aliases/alias-source.ts';
 import { createBatch, type Batch } from '../sources/batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
-import type { BatchStream, Feedback, Listing, ListRequest, Reach, SeriesRequest } from '../sources/source.ts';
+import type {
+  BatchStream,
+  Feedback,
+  Listing,
+  ListRequest,
+  Reach,
+  Selector,
+  SeriesRequest,
+} from '../sources/source.ts';
 import { HistogramJoiner } from './histogram-joiner.ts';
 import { Planner } from './planner.ts';
 import { SeriesJoiner, type SelectionObserver } from './series-joiner.ts';
@@ -35,20 +43,26 @@ export async function* selectDistinct(
   const { matchers } = request;
   const { filter, condenserOf } = options;
   const derived = context.sources.derived.filter((source) => source.reachOf(context, matchers) !== undefined);
-  const joiner = new SeriesJoiner(context, derived.includes(ALIAS_SOURCE), options);
-  // A reported `up` is only an input of the computed `up`.
-  const withoutUp: SeriesRequest = { ...request, reportedUp: 'excluded' };
-  const histograms = new HistogramJoiner(context, withoutUp, options.warn);
+  const joiner = new SeriesJoiner(context, derived, options);
+  const histograms = new HistogramJoiner(context, request, options.warn);
   const addStored = (batches: readonly Batch[]): Batch[] =>
     joiner.addStored(filter === undefined ? batches : batches.map((batch) => filterBatch(batch, filter)));
-  for await (const batches of select(context, withoutUp, { condenserOf }))
+  for await (const batches of select(context, request, { condenserOf }))
     yield addStored(histograms.add(batches));
   if (!histograms.isEmpty) yield addStored(await histograms.finish());
   for (const source of request.origin === 'imported' ? [] : derived)
-    for await (const batches of new Planner(context, withoutUp).select([source]))
+    for await (const batches of new Planner(context, request).select([source]))
       yield joiner.addDerived(batches);
   const held = joiner.finish();
   if (held.length > 0) yield held;
+}
+
+/** Returns the pasts of the reporting hosts that the request needs. */
+export function selectPasts(
+  context: QueryContext,
+  request: PastRequest & Pick<Selector, 'scope' | 'hostIds'>,
+): Promise<Past[]> {
+  return new Planner(context, { ...request, matchers: [], origin: 'reported' as const }).findPasts();
 }
 
 /** Lists the series that match any of the requests: the stored series, and then the derived series. */

@@ -7,8 +7,10 @@ import { mayBeReportJob } from '@ringwatch/samples';
 import { mayEqualAlias } from '../model/alias-selector.ts';
 import type { KeyedSeries } from '../model/rolled-series.ts';
 import { mayBeSplit } from '../model/selector-hosts.ts';
+import { ALIAS_SOURCE } from '../sources/aliases/alias-source.ts';
 import { countSeriesIn, createBatch, SEVERAL_HOSTS, type Batch } from '../sources/batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
+import type { DerivedSource } from '../sources/source.ts';
 import { SplitSeries } from './split-series.ts';
 import { TwinSeries } from './twin-series.ts';
 
@@ -28,9 +30,10 @@ export class SeriesJoiner {
 
   constructor(
     private readonly context: QueryContext,
-    private readonly hasAliases: boolean,
+    private readonly derived: readonly DerivedSource[],
     private readonly observer: SelectionObserver,
   ) {
+    const hasAliases = derived.includes(ALIAS_SOURCE);
     this.#splits = new SplitSeries((labels) => mayBeSplit(labels) || (hasAliases && mayEqualAlias(labels)));
     this.#twins = new TwinSeries((bytes) => context.checkMemory(bytes));
   }
@@ -94,7 +97,7 @@ export class SeriesJoiner {
   }
 
   #mayJoin(table: SeriesTable): boolean {
-    if (this.hasAliases || this.#twins.isHolding || mayBeSplit(table.labels(0))) return true;
+    if (this.derived.length > 0 || this.#twins.isHolding || mayBeSplit(table.labels(0))) return true;
     const hostName = table.label(0, 'host_name');
     for (let column = 1; column < table.size; column++)
       if (table.label(column, 'host_name') !== hostName) return true;

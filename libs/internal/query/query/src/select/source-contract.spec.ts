@@ -57,7 +57,7 @@ const CASES: Record<string, Case> = {
   'a peer': { isRouted: true, tiers: ['chunks'] },
   'the summaries': { intervals: { windows: true, hours: false }, tiers: ['summaries'] },
   'the rollups': { intervals: { windows: false, hours: true }, tiers: ['rollupHours'] },
-  up: { metric: 'up', isDerived: true, hasHead: true, tiers: ['chunks'] },
+  up: { metric: 'up', isDerived: true, hasHead: true, tiers: [] },
   'the aliases': { metric: 'node_load1', isDerived: true, tiers: ['chunks'] },
 };
 

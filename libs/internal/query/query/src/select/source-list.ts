@@ -1,5 +1,6 @@
 /** The sources of a query. A new storage tier adds an entry here. */
 import { ALIAS_SOURCE } from '../sources/aliases/alias-source.ts';
+import { PAST_SOURCE } from '../sources/past/past-source.ts';
 import type { Source, Sources } from '../sources/source.ts';
 import { SUMMARY_SOURCE } from '../sources/summaries/summary-source.ts';
 import { UP_SOURCE } from '../sources/up/up-source.ts';
@@ -11,7 +12,7 @@ export function createSources(head?: Source, blocks?: Source, peerBlocks?: Sourc
   const sealed = [blocks, peerBlocks].filter((source) => source !== undefined);
   const indexed = head === undefined ? sealed : placeAroundHead(sealed, head);
   return {
-    stored: [SUMMARY_SOURCE, ...indexed, WINDOW_SOURCE],
+    stored: [PAST_SOURCE, SUMMARY_SOURCE, ...indexed, WINDOW_SOURCE],
     derived: [UP_SOURCE, ALIAS_SOURCE],
   };
 }

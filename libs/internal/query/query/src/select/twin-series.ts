@@ -52,19 +52,24 @@ export class TwinSeries {
     });
   }
 
+  /** Holds a stored `up` too, because the computed `up` continues it. */
   merge(reported: readonly KeyedSeries[]): readonly KeyedSeries[] {
-    if (this.#ofHost.size === 0 && this.#ups.size === 0) return reported;
-    return reported.map((series) => {
+    const isStored = this.#hostId !== undefined;
+    const isHeld = ({ key }: KeyedSeries): boolean => isStored && key === UP;
+    if (this.#ofHost.size === 0 && this.#ups.size === 0 && !reported.some(isHeld)) return reported;
+    return reported.flatMap((series) => {
       const held = series.labels[METRIC_NAME] === UP ? this.#ups : this.#ofHost;
-      const key = held.size === 0 ? '' : formatLabels(series.labels);
+      const key = held.size === 0 && !isHeld(series) ? '' : formatLabels(series.labels);
       const twin = held.get(key);
-      if (twin === undefined) return series;
       held.delete(key);
-      return joinSeries(series, twin);
+      const joined = twin === undefined ? series : joinSeries(series, twin);
+      if (!isHeld(series)) return joined;
+      held.set(key, joined);
+      return [];
     });
   }
 
-  /** The imported `up` series that had no twin. */
+  /** The stored `up` series that had no computed twin. */
   remainingUps(): KeyedSeries[] {
     return [...this.#ups.values()];
   }

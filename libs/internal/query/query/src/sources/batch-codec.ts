@@ -71,7 +71,7 @@ export class BatchWriter {
   /** Adds one series of the batch. */
   write(batch: Batch, { key, labels, timestamps, values, stale, rolled }: KeyedSeries): void {
     const { origin, unit } = batch;
-    const host = key === REPORTS_KEY ? batch.host : { hostId: batch.host.hostId };
+    const host = { hostId: batch.host.hostId };
     const wire = this.#batches.getOrInsertComputed(batch, () => ({ host, origin, unit, series: [] }));
     this.#textBytes += SERIES_BYTES + 2 * key.length;
     wire.series.push({

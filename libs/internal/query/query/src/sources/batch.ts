@@ -16,10 +16,7 @@ const SHARED_ROWS_MIN = 64;
 /** The series of a host share their array of timestamps, so it is checked once. */
 const distinctTimes = new WeakSet<Float64Array>();
 
-export interface BatchHost extends Pick<ScannedHost, 'hostId' | 'skipsReports'> {
-  /** Set in the batch that has {@link REPORTS_KEY}. */
-  readonly latest?: Pick<ScannedHost, 'newest' | 'intervalMs' | 'latestUp' | 'arrivedMs'>;
-}
+export type BatchHost = Pick<ScannedHost, 'hostId' | 'skipsReports'>;
 
 /** The host of a batch that has series of several hosts. */
 export const SEVERAL_HOSTS: BatchHost = { hostId: '' };

@@ -10,6 +10,7 @@ import type { TimeSpan } from '@ringwatch/series-index';
 import type { Condenser } from '@ringwatch/top-k';
 import type { TimeRange } from '../model/expiry.ts';
 import type { KeyRequest } from '../model/key-selection.ts';
+import type { Past, PastRequest } from '../model/past.ts';
 import type { RollupRequest } from '../model/rollup-request.ts';
 import type { HostIds } from '../model/selector-hosts.ts';
 import type { Cohort, CohortsBatch, CohortsRequest } from '../port/host-batch.ts';
@@ -24,6 +25,8 @@ export interface Source {
   select(read: SourceRead<SeriesRequest>): Claim | Promise<Claim>;
   /** Adds the matching series to the listing. @returns the remaining slices. */
   list?(read: SourceRead<ListRequest>, listing: Listing): Promise<readonly Slice[]>;
+  /** Adds the pasts of the reporting hosts that the request needs. @returns the remaining slices. */
+  pasts?(read: SourceRead<Selector & PastRequest>, found: Past[]): Promise<readonly Slice[]>;
   /** Yields the hosts that no other source names. */
   hosts?(context: SourceContext, request: CohortsRequest): AsyncIterable<CohortsBatch>;
   /** Yields the revisions that validate cached results. A copy of another source's data needs none. */
@@ -79,8 +82,11 @@ export interface SourceRead<R extends Selector> {
    */
   admits(hostId: string, origin: SeriesOrigin): boolean;
   /** Selects from the sources that this source wraps: the later stored sources, or all for a derived one. */
-  selectWrapped(request: SeriesRequest): BatchStream;
+  selectWrapped(request: SeriesRequest, feedback?: Feedback): BatchStream;
+  listWrapped(request: ListRequest, listing: Listing): Promise<void>;
   listStored(request: ListRequest, listing: Listing): Promise<void>;
+  /** Returns the pasts of the hosts that the request admits, whatever their labels are. */
+  readPasts(needs: PastRequest['needs'], span?: TimeSpan): Promise<Past[]>;
 }
 
 export interface Selector extends TimeSpan {
@@ -88,6 +94,8 @@ export interface Selector extends TimeSpan {
   /** The host id patterns that the caller may read. Undefined: all hosts. */
   readonly scope: readonly string[] | undefined;
   readonly hostIds?: HostIds;
+  /** The hosts whose reports another request reads. */
+  readonly exceptReportsOf?: readonly string[] | undefined;
   /** Restricts the stored series. Undefined: both origins. */
   readonly origin?: 'imported' | 'reported' | undefined;
 }
@@ -100,11 +108,14 @@ export interface SeriesRequest extends Selector, KeyRequest, Pick<SelectRequest,
   readonly rollups?: RollupRequest | undefined;
   /** Allows summaries. A series may then arrive in several batches, in time order. */
   readonly summaries?: SummaryHints | undefined;
-  /**
-   * Adds the series `REPORTS_KEY` to each reporting host, even if it is empty. With `up`, the selector must
-   * match the host's `up`, in which a value that is not finite means that the report has none.
-   */
-  readonly reportTimes?: 'all' | 'up' | undefined;
+  /** True if no source may change the keys of reports. */
+  readonly needsStoredKeys?: boolean;
+  /** Adds the series `REPORTS_KEY` to each reporting host, even if it is empty. */
+  readonly reportTimes?: 'all' | undefined;
+  /** A hint: the time between the steps that follow `firstInstantMs`. */
+  readonly instantStepMs?: number | undefined;
+  /** Adds the staleness markers of reports, which an instant selector always gets. */
+  readonly needsMarkers?: boolean;
   /** A hint: the caller drops the series up to this one. */
   readonly after?: SeriesCursor | undefined;
   /** True if an expired range is not a gap. */

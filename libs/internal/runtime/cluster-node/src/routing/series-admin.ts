@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { ControlState } from '@ringwatch/cluster';
 import type { CleanTombstonesReply, DeleteSeriesReply, DeleteSeriesRequest } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { SERIES_DELETIONS_MAX, type DeletedSeries, type DeleteSeries } from '@ringwatch/partition';
+import { SERIES_DELETIONS_MAX, type DeleteSeries } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import type { SealedStore } from '@ringwatch/sealing';
 import { callPeer } from './call-peer.ts';
@@ -14,9 +14,11 @@ import type { WriteRouter } from './write-router.ts';
 /** The series that a request selects, by partition. Times are Unix milliseconds, both inclusive. */
 export interface PlannedDeletion {
   readonly summary: DeleteSeriesReply;
-  readonly startMs: number;
-  readonly endMs: number;
-  readonly partitions: ReadonlyMap<number, readonly DeletedSeries[]>;
+  readonly entries: readonly (Pick<DeleteSeries, 'startMs' | 'endMs' | 'series'> & {
+    readonly partition: number;
+    /** True if it has only a part of the request's time. */
+    readonly isPart: boolean;
+  })[];
 }
 
 export interface SeriesAdminOptions {
@@ -43,19 +45,18 @@ export class SeriesAdmin {
    */
   async delete(request: DeleteSeriesRequest, signal: AbortSignal): Promise<DeleteSeriesReply> {
     const { plan, writes } = this.options;
-    const { summary, startMs, endMs, partitions } = await plan(request, signal);
+    const { summary, entries: planned } = await plan(request, signal);
     if (request.isPreview) return summary;
     const common = {
       id: request.id.slice(0, TEXT_MAX.id) || randomUUID(),
       by: (request.by ?? '').slice(0, TEXT_MAX.by),
       description: describeRequest(request, summary),
-      startMs,
-      endMs,
     };
-    const entries = Array.from(
-      partitions,
-      ([partition, series]) => [partition, { ...common, series }] as const,
-    );
+    const entries = planned.map(({ partition, isPart, ...deleted }) => {
+      // A partition ignores an id that it knows.
+      const id = isPart ? `${common.id}/${deleted.startMs}-${deleted.endMs}` : common.id;
+      return [partition, { ...common, ...deleted, id }] as const;
+    });
     for (const [, deletion] of entries) checkSize(deletion);
     const outcomes = await Promise.allSettled(entries.map((entry) => writes.deleteSeries(...entry)));
     const failures = outcomes.flatMap((outcome) =>
@@ -63,8 +64,11 @@ export class SeriesAdmin {
     );
     if (failures[0] === undefined) return summary;
     const { code, reason, detail, retryAfterMs } = failures[0];
-    const done = entries.length - failures.length;
-    const progress = `${done} of ${entries.length} partitions have deleted the series`;
+    const all = new Set(planned.map(({ partition }) => partition));
+    const failed = new Set(
+      entries.flatMap(([partition], i) => (outcomes[i]?.status === 'rejected' ? partition : [])),
+    );
+    const progress = `${all.size - failed.size} of ${all.size} partitions have deleted the series`;
     throw new Fault(code, `${detail}; ${progress}, so repeat the request`, { reason, retryAfterMs });
   }
 

@@ -22,6 +22,7 @@ export function partitionSettings(settings: SettingsHolder, phase: StorePhase): 
     otherHostsFactor: OTHER_HOSTS_FACTOR,
     newHostsReserve: RESERVE_FRACTION,
     correctsClock: true,
+    keepsPast: true,
     ...(routing && { storage: { ...routing, ...switching } }),
   };
 }

@@ -68,6 +68,8 @@ function deleteReports(state: DeletionState, host: HostRecord, mask: Mask): void
   // A report that a trim has passed must still count as trimmed.
   host.timeline.forgetBefore(state.firstIndex, state.appliedIndex);
   host.timeline.remove((timestamp) => mask.deletesReport(timestamp));
+  for (const { selectors, startMs = 0, endMs = Infinity } of mask.tombstones)
+    if (selectors === undefined) host.past.deleteReports(startMs, endMs);
   const { latestSchema, latestTimestamp: timestamp, latestValues } = host;
   if (latestSchema === undefined) return;
   const { schema, values } = mask.reportValues({ timestamp, schema: latestSchema, values: latestValues });

@@ -11,6 +11,7 @@ import type { SeriesDeletions } from '../deletion/series-deletions.ts';
 import type { HostTable } from '../host-table.ts';
 import type { HostKind, HostRecord } from '../host.ts';
 import { sampleAliveAtMs } from '../liveness.ts';
+import { recordHandover } from '../past/record-past.ts';
 import { ReportStatus } from '../report-status.ts';
 import { reviveBySamples } from '../retirement.ts';
 import type { StorageRoutes } from '../storage-routes.ts';
@@ -171,6 +172,7 @@ export class ActiveSeries {
     if (table.hasHostName && host.samples !== undefined) host.samples.hasHostName = true;
     if (table.hasMachineKey && host.samples !== undefined) host.samples.isMachine = true;
     reviveBySamples(host, group, table, this.state.timeMs);
+    recordHandover(host);
     this.state.hosts.reindex(host);
     const until = Math.ceil(group.lastMs / 1_000);
     const [lastIndex, lastUntil] = this.steps.at(-1) ?? [0, Number.NEGATIVE_INFINITY];

@@ -10,7 +10,6 @@
 import { isSystemHost, sleep, type Clock, type TokenBucket } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
 import {
-  labelsOf,
   Mask,
   type HostRecord,
   type PartitionState,
@@ -155,7 +154,7 @@ export class SampleReader {
       return 'excluded';
     const labelText = host.labelBytes?.toString('latin1');
     if (known?.freedIndex !== freedIndex || known.labelText !== labelText)
-      return { freedIndex, labelText, labels: labelsOf(host), bySeries: new Uint8Array(capacity) };
+      return { freedIndex, labelText, labels: host.labels, bySeries: new Uint8Array(capacity) };
     if (known.bySeries.length < capacity) {
       const grown = new Uint8Array(capacity);
       grown.set(known.bySeries);

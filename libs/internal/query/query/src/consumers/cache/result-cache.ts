@@ -150,7 +150,11 @@ export class ResultCache {
     const { plan, current, context, nowMs, isCached } = lookup;
     const offset = plan.revisionsRequest.firstWindow;
     let bytes = 0;
-    for (const { key, first, last, entry } of lookup.segments) {
+    // A series may yet end before a future step, without any write.
+    const present = plan.stepAt(context.nowMs());
+    for (const { key, first, last: planned, entry } of lookup.segments) {
+      const last = Math.min(planned, present);
+      if (last < first) return;
       const flags = isCached.subarray(first, last + 1);
       const [firstMs, lastMs] = [plan.timeOf(first), plan.timeOf(last)];
       const isUnchanged = entry !== undefined && !flags.includes(0);

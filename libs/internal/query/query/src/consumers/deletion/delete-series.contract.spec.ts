@@ -76,10 +76,14 @@ async function open({ url, isSealed, opensBlocks }: (typeof TIERS)[number], isOr
     return planDeletion({ ...empty, ...request }, bench.context(undefined, undefined, { hasAliases: true }));
   };
   const deleteSeries = async (selectors: string[], [start, end]: readonly [number, number]) => {
-    const { partitions, summary, ...range } = await plan({ selectors, startMs: at(start), endMs: at(end) });
-    const common = { id: randomUUID(), by: '', description: '', ...range };
-    const logged = Array.from(partitions, async ([partition, series]) =>
-      bench.benches[partition]?.replica.writer.deleteSeries({ ...common, series }),
+    const { entries, summary } = await plan({ selectors, startMs: at(start), endMs: at(end) });
+    const logged = entries.map(async ({ partition, ...deleted }) =>
+      bench.benches[partition]?.replica.writer.deleteSeries({
+        id: randomUUID(),
+        by: '',
+        description: '',
+        ...deleted,
+      }),
     );
     await bench.advance(0.002);
     await Promise.all(logged);
@@ -244,9 +248,9 @@ test('a plan obeys the scope, and leaves derived series alone', async () => {
   const { bench, plan } = await open(TIERS[0] as (typeof TIERS)[number]);
   const scoped = await plan({ selectors: ['{__name__=~"hits|load"}'], onlyHosts: { patterns: ['r'] } });
   expect(scoped.summary).toMatchObject({ series: 1, exampleHosts: ['r'] });
-  expect([...scoped.partitions.values()].flat().map(({ hostIds }) => hostIds)).toEqual([['r']]);
+  expect(scoped.entries.flatMap(({ series }) => series).map(({ hostIds }) => hostIds)).toEqual([['r']]);
   const derived = await plan({ selectors: ['up'] });
-  expect([derived.summary, derived.partitions.size]).toMatchObject([{ series: 0, derivedSeries: 2 }, 0]);
+  expect([derived.summary, derived.entries.length]).toMatchObject([{ series: 0, derivedSeries: 2 }, 0]);
   bench.behind = [{ cause: 'unavailable', why: 'no quorum', what: 'recent' }];
   await expect(plan({ selectors: ['hits'] })).rejects.toMatchObject({ reason: 'deletion_incomplete' });
 });

@@ -1,5 +1,6 @@
 /** Finds the series that a deletion selects, and turns them into the tombstones of each partition. */
 import { hash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { PATTERNS_MAX } from '@ringwatch/access';
 import type { DeleteSeriesReply, DeleteSeriesRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
@@ -7,18 +8,32 @@ import { causeOfGap } from '@ringwatch/metrics';
 import { toKeySelectors, type DeletedSeries, type KeySelectors } from '@ringwatch/partition';
 import { formatLabels, METRIC_NAME, parseSelector } from '@ringwatch/promql';
 import { PART_LABEL, refusePartMatchers } from '@ringwatch/samples';
-import { targetLabels } from '../../model/host-labels.ts';
+import type { TimeSpan } from '@ringwatch/series-index';
+import { findLabelSpans, type Past } from '../../model/past.ts';
 import { UP } from '../../model/up.ts';
-import { listDerived, listStored } from '../../select/select.ts';
+import { listDerived, listStored, selectPasts } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { ListedSeries, Listing, ListRequest } from '../../sources/source.ts';
 
+/** Times are Unix milliseconds, both inclusive. */
+interface PlannedEntry extends TimeSpan {
+  readonly partition: number;
+  /** True if it has only a part of the request's time. */
+  readonly isPart: boolean;
+  readonly series: readonly DeletedSeries[];
+}
+
+type HostGroup = DeletedSeries & { readonly hostIds: string[] };
+
+/** The keys that the selectors match while a host has the same labels. */
+interface KeySpan extends TimeSpan {
+  readonly keys: KeySelectors | 'all';
+}
+
 export interface DeletionPlan {
   readonly summary: DeleteSeriesReply;
-  /** Unix milliseconds, both inclusive. */
-  readonly startMs: number;
-  readonly endMs: number;
-  readonly partitions: ReadonlyMap<number, readonly DeletedSeries[]>;
+  /** A partition has several if the selectors match a host only while it had certain labels. */
+  readonly entries: readonly PlannedEntry[];
 }
 
 /** Selectors are stored in the log, and evaluated on the thread that acknowledges writes. */
@@ -52,37 +67,47 @@ export async function planDeletion(
     await listStored(context, requests, found.listing('stored'));
     await listDerived(context, requests, found.listing('derived'));
   }
-  const reporting = await readKeySelectors(context, [...found.reporting.keys()], selectors);
+  const hostIds = [...found.reporting.keys()];
+  const pasts = await selectPasts(context, { startMs, endMs, scope, hostIds, needs: 'all' });
   checkComplete(context);
-  const partitions = new Map<number, Map<string, DeletedSeries & { hostIds: string[] }>>();
-  const add = (hostId: string, series: Omit<DeletedSeries, 'hostIds'>): void => {
-    const partition = context.partitionOf(hostId);
-    const groups = partitions.get(partition) ?? new Map<string, DeletedSeries & { hostIds: string[] }>();
+  const entries = new Map<string, Omit<PlannedEntry, 'series'> & { groups: Map<string, HostGroup> }>();
+  const add = (hostId: string, span: TimeSpan, series: Omit<DeletedSeries, 'hostIds'>): void => {
+    const isPart = span.startMs !== startMs || span.endMs !== endMs;
+    const place = { partition: context.partitionOf(hostId), isPart, ...span };
+    const { groups } = entries.getOrInsertComputed(JSON.stringify(place), () => ({
+      ...place,
+      groups: new Map(),
+    }));
     const id = series.origin === 'imported' ? '' : JSON.stringify(series);
-    const group = groups.get(id) ?? { ...series, hostIds: [] };
-    group.hostIds.push(hostId);
-    partitions.set(partition, groups.set(id, group));
+    groups.getOrInsertComputed(id, () => ({ ...series, hostIds: [] })).hostIds.push(hostId);
   };
-  for (const hostId of found.importing) add(hostId, { origin: 'imported', selectors });
+  for (const hostId of found.importing) add(hostId, { startMs, endMs }, { origin: 'imported', selectors });
   const hosts = new Set(found.importing);
-  let wholeReportHosts = 0;
-  for (const [hostId, own] of reporting) {
-    // `up` is computed from the times of the reports, so it goes only with whole reports.
-    if (own !== 'all' && (own.length === 0 || found.reporting.get(hostId) === 'up')) continue;
-    add(hostId, own === 'all' ? { origin: 'reported' } : { origin: 'reported', selectors: own });
-    hosts.add(hostId);
-    if (own === 'all') wholeReportHosts++;
+  const wholeHosts = new Set<string>();
+  for (const past of pasts) {
+    const { hostId } = past;
+    for (const { keys, ...span } of findKeySpans(past, selectors, { startMs, endMs })) {
+      // `up` is computed from the times of the reports, so it goes only with whole reports.
+      if (keys !== 'all' && (keys.length === 0 || found.reporting.get(hostId) === 'up')) continue;
+      add(hostId, span, keys === 'all' ? { origin: 'reported' } : { origin: 'reported', selectors: keys });
+      hosts.add(hostId);
+      if (keys === 'all') wholeHosts.add(hostId);
+    }
+    await context.checkpoint(selectors.length * past.periods.length);
   }
   const summary = {
     series: found.stored.size,
-    derivedSeries: found.countDerived((hostId) => reporting.get(hostId) !== 'all'),
+    derivedSeries: found.countDerived((hostId) => !wholeHosts.has(hostId)),
     hosts: hosts.size,
-    wholeReportHosts,
+    wholeReportHosts: wholeHosts.size,
     exampleSeries: found.examples.toSorted(),
     exampleHosts: [...hosts].sort().slice(0, EXAMPLES_MAX.hosts),
   };
-  const planned = Array.from(partitions, ([partition, groups]) => [partition, [...groups.values()]] as const);
-  return { summary, startMs, endMs, partitions: new Map(planned) };
+  const planned = Array.from(entries.values(), ({ groups, ...place }) => ({
+    ...place,
+    series: [...groups.values()],
+  }));
+  return { summary, entries: planned };
 }
 
 /** Counts distinct series by a digest of their labels, so a deletion may select more series than a query. */
@@ -140,21 +165,15 @@ function parseSelectors({ selectors, startMs = 0, endMs = 0, onlyHosts }: Delete
   );
 }
 
-/** The series of reports carry the current labels of their host. */
-async function readKeySelectors(
-  context: QueryContext,
-  hostIds: readonly string[],
-  selectors: KeySelectors,
-): Promise<Map<string, KeySelectors | 'all'>> {
-  const byHost = new Map<string, KeySelectors | 'all'>();
-  if (hostIds.length === 0) return byHost;
-  const scan = { start: 0, end: Infinity, content: 'latest', hostIds, matchers: [] } as const;
-  for await (const { hosts } of context.read('scan', scan, hostIds)) {
-    for (const { hostId, labels } of hosts)
-      byHost.set(hostId, toKeySelectors(selectors, targetLabels(hostId, labels)));
-    await context.checkpoint(hosts.length * selectors.length);
+/** Joins the neighbouring spans in which the selectors match the same keys. */
+function findKeySpans(past: Past, selectors: KeySelectors, range: TimeSpan): KeySpan[] {
+  const spans: KeySpan[] = [];
+  for (const { startMs, endMs, target } of findLabelSpans(past, range)) {
+    const keys = toKeySelectors(selectors, target);
+    const joined = isDeepStrictEqual(spans.at(-1)?.keys, keys) ? spans.pop() : undefined;
+    spans.push({ startMs: joined?.startMs ?? startMs, endMs, keys });
   }
-  return byHost;
+  return spans;
 }
 
 function checkComplete({ gaps }: QueryContext): void {

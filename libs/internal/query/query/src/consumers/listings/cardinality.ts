@@ -2,7 +2,6 @@
 import { Fault } from '@ringwatch/kernel';
 import { compareText, METRIC_NAME } from '@ringwatch/promql';
 import { PART_LABEL } from '@ringwatch/samples';
-import { UP } from '../../model/up.ts';
 import { listStored } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { ListedSeries, ListRequest } from '../../sources/source.ts';
@@ -65,8 +64,6 @@ class LabelCounts {
   constructor(private readonly context: QueryContext) {}
 
   add({ hostId, origin, labels, lifetime }: ListedSeries): void {
-    // The `up` of a reporting host is computed, and not stored.
-    if (origin === 'reported' && labels[METRIC_NAME] === UP) return;
     if (origin === 'reported') this.reportedSeries++;
     else this.#widenTimes(lifetime);
     this.#head.numSeries++;

@@ -41,10 +41,14 @@ async function open(tier: Tier) {
     ((await query({ kind: 'samples', name })).data as SampleLine[]).map(({ series }) => series);
   const deleteSeries = async (selector: string) => {
     const request = { ...DeleteSeriesRequest.decode(Buffer.alloc(0)), selectors: [selector] };
-    const { partitions, summary, ...span } = await planDeletion(request, bench.context());
-    const common = { id: randomUUID(), by: '', description: '', ...span };
-    const logged = Array.from(partitions, async ([partition, series]) =>
-      bench.benches[partition]?.replica.writer.deleteSeries({ ...common, series }),
+    const { entries, summary } = await planDeletion(request, bench.context());
+    const logged = entries.map(async ({ partition, ...deleted }) =>
+      bench.benches[partition]?.replica.writer.deleteSeries({
+        id: randomUUID(),
+        by: '',
+        description: '',
+        ...deleted,
+      }),
     );
     await bench.advance(0.002);
     await Promise.all(logged);

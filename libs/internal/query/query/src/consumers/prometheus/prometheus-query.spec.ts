@@ -62,13 +62,13 @@ test.each([
 });
 
 describe('up', () => {
-  test('is 1 for three intervals after a report, then 0 for 24 hours, then absent', async () => {
+  test('is 1 for three intervals after a report, and then 0', async () => {
     const { start, thread } = await fleet();
     const upAt = async (seconds: number) =>
       (await ask(thread, { expression: 'up{job="ringwatch", role="web"}', endMs: (start + seconds) * 1_000 }))
         .data.result[0]?.value[1];
     const times = [-1, 0, 49, 50, 3_000, 40_000, DAY + 49, DAY + 50];
-    expect(await Promise.all(times.map(upAt))).toEqual([undefined, '1', '1', '0', '0', '0', '0', undefined]);
+    expect(await Promise.all(times.map(upAt))).toEqual([undefined, '1', '1', '0', '0', '0', '0', '0']);
   });
 
   test('is 0 in a past outage, and a reported value wins', async () => {

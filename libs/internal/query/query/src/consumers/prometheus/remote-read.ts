@@ -116,7 +116,13 @@ async function addSelected(
       await context.run(response.add(labels, NO_SAMPLES));
     return;
   }
-  for await (const batches of selectDistinct(context, { matchers, startMs, endMs, scope })) {
+  for await (const batches of selectDistinct(context, {
+    matchers,
+    startMs,
+    endMs,
+    scope,
+    needsMarkers: true,
+  })) {
     for (const series of batches.flatMap((batch) => batch.series)) {
       const { labels } = series;
       // The computed `up` continues with 0 after the last report, which must not be copied as history.

@@ -201,10 +201,14 @@ class Trial {
     const startMs = (this.#origin + 1_000 + this.#below(1_000)) * 1_000;
     const empty = DeleteSeriesRequest.decode(Buffer.alloc(0));
     const request = { ...empty, selectors: ['{instance="b"}'], startMs, endMs: startMs + 1_234_000 };
-    const { partitions, summary: _summary, ...range } = await planDeletion(request, bench.context());
-    const common = { id: randomUUID(), by: '', description: '', ...range };
-    const logged = Array.from(partitions, async ([partition, series]) =>
-      bench.benches[partition]?.replica.writer.deleteSeries({ ...common, series }),
+    const { entries } = await planDeletion(request, bench.context());
+    const logged = entries.map(async ({ partition, ...deleted }) =>
+      bench.benches[partition]?.replica.writer.deleteSeries({
+        id: randomUUID(),
+        by: '',
+        description: '',
+        ...deleted,
+      }),
     );
     await bench.advance(0.002);
     await Promise.all(logged);

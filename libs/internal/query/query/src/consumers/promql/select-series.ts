@@ -151,6 +151,7 @@ export class StoredSeries implements SeriesSource {
       endMs,
       steps,
       firstInstantMs,
+      instantStepMs: request.reduction?.ends.stepMs,
       hostIds,
     };
   }

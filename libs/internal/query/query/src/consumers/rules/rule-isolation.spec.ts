@@ -136,7 +136,10 @@ test.each([0, 1, 2])('a host that was never online is not offline (read path %i)
     bench.submit({ ...reportOf(hostId, Math.floor(bench.now) - ageSeconds, { load1: 1 }), intervalMs });
   await send('imported', 600, 0);
   await send('restored', 600, 1_000);
+  await send('script', 10, 0);
   await send('script', 0, 0);
+  await send('job', 0, 0);
+  await send('long-gone', 90_000, 1_000);
   await bench.advance(240);
   const { samples } = await run(openThread(scenario, seed), OFFLINE, bench.now);
   expect(new Set(samples.map(({ hostId }) => hostId))).toEqual(new Set(['restored', 'script']));

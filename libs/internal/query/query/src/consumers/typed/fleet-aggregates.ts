@@ -9,7 +9,7 @@ import {
 } from '@ringwatch/metrics';
 import type { Labels } from '@ringwatch/promql';
 import { HOUR_SECONDS } from '../../model/hours.ts';
-import { selectHosts } from '../../select/host-selection.ts';
+import { selectHosts, selectRelabelled } from '../../select/host-selection.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { parseQuantile } from './quantiles.ts';
 import { checkRange, checkStepCount, choiceOf, invalid, scopeOf } from './query-checks.ts';
@@ -52,12 +52,19 @@ export async function aggregateHosts(
     hours: stepSeconds % HOUR_SECONDS === 0,
   };
   if (!needsSamples && intervals.windows) hosts.checkCost(range, intervals.hours);
-  for (const group of hosts.groups) {
+  const relabelled = await selectRelabelled(context, { scope, labels, metrics, needsLabels }, range);
+  const others = hosts.groups.map((group) => {
+    const isOther = (hostId: string): boolean =>
+      group.origin === 'imported' || !relabelled.hostIds.has(hostId);
+    return { ...group, ...range, hostIds: group.hostIds.filter(isOther) };
+  });
+  for (const { start, end, ...group } of [...others, ...relabelled.groups]) {
+    if (group.hostIds.length === 0) continue;
     const labelsOf: LabelsOf = (hostId, key) => hosts.labelsOf(group, hostId, key);
     const groupOf = needsLabels ? grouperOf(labelsOf, by) : undefined;
     const emit: StepQuery['emit'] = (key, step, value, hostId) =>
       totals.add(step, value, groupOf?.(hostId, key));
-    const query = { ...range, metrics, stepSeconds, emit, group };
+    const query = { start, end, metrics, stepSeconds, emit, group };
     if (needsSamples) await reduceSamples(context, query, reduction);
     else await reduceSteps(context, { ...query, intervals, aggregationOf: () => reduction });
   }

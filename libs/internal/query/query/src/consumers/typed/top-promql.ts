@@ -1,9 +1,9 @@
 /** Reduces the series of a Top-K query by evaluating it as PromQL. */
 import { isSystemHost } from '@ringwatch/kernel';
-import { format, METRIC_NAME, type Matcher } from '@ringwatch/promql';
+import { format, METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
 import { UP } from '../../model/up.ts';
-import { selectHosts } from '../../select/host-selection.ts';
+import { selectHosts, selectRelabelled } from '../../select/host-selection.ts';
 import { SeriesOwners } from '../../select/series-owners.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { listSeries } from '../listings/series-listings.ts';
@@ -24,7 +24,12 @@ export async function reducePromql(
   sources: SourceOptions['sources'] = 'all',
 ): Promise<string[]> {
   const { text, timeMs } = promqlOf(query);
-  const wanted = await labelledHosts(query, context);
+  const relabelled = await selectRelabelled(
+    context,
+    { scope: query.scope, labels: query.labels, metrics: [] },
+    query.range,
+  );
+  const wanted = await labelledHosts(query, context, relabelled);
   const owners = new SeriesOwners();
   // An expression may combine the wanted hosts with others, so only a selector is restricted to them.
   const hostIds = wanted && 'matchers' in query.source ? [...wanted] : undefined;
@@ -36,20 +41,30 @@ export async function reducePromql(
       const remedy = 'keep the label, as in sum by (instance) (…)';
       throw invalid('expr_invalid', `expr returns a series without the label instance; ${remedy}`);
     }
-    if (!isSystemHost(hostId) && wanted?.has(hostId) !== false) add(hostId, values[0] as number);
+    const isOfOtherTime = relabelled.hostIds.has(hostId) && hasOtherLabels(labels, query);
+    if (!isSystemHost(hostId) && wanted?.has(hostId) !== false && !isOfOtherTime)
+      add(hostId, values[0] as number);
     const pause = context.checkpoint(SERIES_WORK);
     if (pause !== undefined) await pause;
   }
   return [...warnings, ...infos];
 }
 
+/** An expression may have dropped a label that the host had. */
+function hasOtherLabels(labels: Labels, { labels: wanted, source }: TopQuery): boolean {
+  const isOther = ([name, value]: [string, string]): boolean =>
+    (labels[name] ?? ('matchers' in source ? '' : value)) !== value;
+  return Object.entries(wanted).some(isOther);
+}
+
 /**
- * The hosts that have the query's labels, or a target with them. A matcher is not enough: it also accepts a
- * label of a series.
+ * The hosts that had the query's labels in its range, or a target with them. A matcher is not enough: it also
+ * accepts a label of a series.
  */
 async function labelledHosts(
   { labels, scope, range }: TopQuery,
   context: QueryContext,
+  relabelled: Awaited<ReturnType<typeof selectRelabelled>>,
 ): Promise<ReadonlySet<string> | undefined> {
   if (Object.keys(labels).length === 0) return undefined;
   const { cohorts } = await selectHosts(context, { scope, labels, metrics: [] });
@@ -65,7 +80,10 @@ async function labelledHosts(
     Infinity,
   );
   const scraped = targets.map((target) => hostOfSeries((name) => target[name]));
-  return new Set([...cohorts.flatMap(({ hostIds }) => hostIds), ...scraped]);
+  const present = cohorts
+    .flatMap(({ hostIds }) => hostIds)
+    .filter((hostId) => !relabelled.hostIds.has(hostId));
+  return new Set([...present, ...relabelled.groups.flatMap(({ hostIds }) => hostIds), ...scraped]);
 }
 
 function promqlOf({ source, range, function: name }: TopQuery): { text: string; timeMs: number } {

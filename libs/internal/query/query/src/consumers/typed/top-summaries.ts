@@ -16,7 +16,7 @@ import { rank } from '@ringwatch/top-k';
 import { rollupsUntil, type TimeRange } from '../../model/expiry.ts';
 import { INSTANCE } from '../../model/host-labels.ts';
 import { listedValues, SeriesFilter } from '../../model/series-filter.ts';
-import { selectHosts } from '../../select/host-selection.ts';
+import { selectHosts, selectRelabelled } from '../../select/host-selection.ts';
 import { ONLY_SAMPLES, selectMetrics, type SeriesGroup } from '../../select/select-metrics.ts';
 import { derivedReaches } from '../../select/select.ts';
 import type { SeriesSink } from '../../select/series-sink.ts';
@@ -70,7 +70,12 @@ export async function reduceSummaries(
   const metrics = [name.includes('{') ? formatSeriesKey(name) : name];
   const needsLabels = matchers.some((matcher) => matcher.name !== METRIC_NAME);
   const hostIds = listedValues(matchers, INSTANCE);
-  const hosts = await selectHosts(context, { scope, labels, metrics, needsLabels, hostIds });
+  // Only a label other than `instance` can tell the times of a host apart.
+  const usesLabels = matchers.some((matcher) => matcher.name !== METRIC_NAME && matcher.name !== INSTANCE);
+  const request = { scope, labels, metrics, needsLabels, hostIds };
+  const relabelled = await selectRelabelled(context, { ...request, needsLabels: usesLabels }, range);
+  if (relabelled.hostIds.size > 0) return undefined;
+  const hosts = await selectHosts(context, request);
   const { windowSeconds } = hosts;
   const inner = {
     start: Math.ceil(range.start / windowSeconds) * windowSeconds,

@@ -6,11 +6,10 @@ import {
   type BlockView,
   type Tombstone,
 } from '@ringwatch/history-blocks';
-import { intervalOf, isFirstDeleted, type HostRecord } from '@ringwatch/partition';
+import { isFirstDeleted, type HostRecord } from '@ringwatch/partition';
 import { findKnownGapEnd, type ReplicaView } from '@ringwatch/replica';
 import { expiredUntil } from '../../model/expiry.ts';
 import { ceilHour } from '../../model/hours.ts';
-import { cachedLabelsOf } from '../../model/host-labels.ts';
 import { sortHosts } from '../../model/scan-order.ts';
 import { SeriesFilter } from '../../model/series-filter.ts';
 import type {
@@ -21,7 +20,7 @@ import type {
   SealedPartition,
 } from '../blocks-batch.ts';
 import type { LocalRead } from './local-read.ts';
-import { findEarlyArrival, latestUpOf, newestOf } from './scan-batcher.ts';
+import { newestOf } from './scan-batcher.ts';
 import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
 
 interface SelectedHosts extends Omit<SealedPartition, 'blocks'> {
@@ -178,13 +177,6 @@ function spanOf(host: HostRecord, origin: BlockOrigin): Omit<ExpiredHost, 'hostI
   return { firstMs, lastMs, isFirstDeleted: isFirstDeleted(host) };
 }
 
-function toReportingHost(host: HostRecord): ReportingHost {
-  return {
-    hostId: host.hostId,
-    labels: cachedLabelsOf(host),
-    intervalMs: intervalOf(host),
-    newest: newestOf(host),
-    latestUp: latestUpOf(host),
-    ...findEarlyArrival(host),
-  };
+function toReportingHost({ hostId, labels = {} }: HostRecord): ReportingHost {
+  return { hostId, labels };
 }

@@ -6,7 +6,6 @@ import { MetricSelection, type Labels } from '@ringwatch/metrics';
 import {
   intervalOf,
   kindOf,
-  labelsOf,
   latestOf,
   statusOf,
   wasNeverOnline,
@@ -14,6 +13,7 @@ import {
 } from '@ringwatch/partition';
 import type { ReplicaView } from '@ringwatch/replica';
 import { isPseudoHost } from '@ringwatch/samples';
+import { hasLabels } from '../../model/past.ts';
 import { compareHostIds } from '../../model/scan-order.ts';
 import {
   CohortSet,
@@ -88,7 +88,7 @@ export async function* readCohorts(request: CohortsRequest, read: LocalRead): As
       hasSamples ||= host.samples !== undefined;
       if (request.needsSampleSpans === true && host.samples !== undefined)
         sampleSpans.push({ hostId: host.hostId, firstMs: host.samples.firstMs, lastMs: host.samples.lastMs });
-      if (request.needsLabels === true) hostLabels.push([host.hostId, labelsOf(host) ?? {}]);
+      if (request.needsLabels === true) hostLabels.push([host.hostId, host.labels ?? {}]);
     }
   }
   const windowSeconds = read.replicas[0]?.fleet.windowSeconds;
@@ -133,7 +133,6 @@ function matcherOf(filter: HostFilter, { nowMs, hostRetention }: ReplicaView): (
   const scope = filter.scope === undefined ? HostScope.ALL : new HostScope(filter.scope);
   const { status = WireStatus.UNSPECIFIED, source = HostSource.UNSPECIFIED, omitsDerived } = filter;
   const { kind = HostKind.UNSPECIFIED, retired } = filter;
-  const wanted = Object.entries(filter.labels ?? {});
   return (host) => {
     const isRetired = host.retirement !== undefined;
     if (retired !== undefined && retired !== isRetired) return false;
@@ -143,9 +142,7 @@ function matcherOf(filter: HostFilter, { nowMs, hostRetention }: ReplicaView): (
     if (status !== WireStatus.UNSPECIFIED && WIRE_STATUS[statusOf(host, nowMs)] !== status) return false;
     if (source !== HostSource.UNSPECIFIED && sourceOf(host) !== source) return false;
     if (omitsDerived === true && host.samples?.isDerived === true && !isPseudoHost(host.hostId)) return false;
-    if (wanted.length === 0) return true;
-    const labels = labelsOf(host) ?? {};
-    return wanted.every(([name, value]) => Object.hasOwn(labels, name) && labels[name] === value);
+    return filter.labels === undefined || hasLabels(host.labels ?? {}, filter.labels);
   };
 }
 
@@ -164,7 +161,7 @@ function toWireHost(host: HostRecord, nowMs: number): Host {
     firstSeenMs: host.firstSeenMs,
     lastSeenMs: host.lastSeenMs,
     intervalMs: intervalOf(host),
-    labels: labelsOf(host) ?? {},
+    labels: host.labels ?? {},
     latestTimestamp:
       source === HostSource.SAMPLES ? (host.samples?.lastMs ?? 0) / 1_000 : host.latestTimestamp,
     ...(source !== undefined && { source }),

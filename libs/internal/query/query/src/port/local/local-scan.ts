@@ -8,6 +8,7 @@ import {
   type ScanPart,
 } from '@ringwatch/replica';
 import { expiredGaps, expiredUntil, type Expiry } from '../../model/expiry.ts';
+import { isNeeded, narrowPast, pastOf } from '../../model/past.ts';
 import { isRollupUse, sizeOfRollups } from '../../model/rollup-request.ts';
 import { sortHosts } from '../../model/scan-order.ts';
 import { SeriesFilter } from '../../model/series-filter.ts';
@@ -43,6 +44,8 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
     else if (part.kind === 'imported') batcher.addImported(part.host, part.imported);
     else if (part.kind === 'rollups') batcher.addRollups(part.host, part.rollups);
     else if (part.kind === 'close') batcher.closeHost(part.host);
+    else if (request.pasts !== undefined)
+      batcher.addPast(part.host, narrowPast(pastOf(part.host), request.pasts));
     else if (request.content === 'latest') batcher.addSchemas(part.host, part.schemas, true);
     else batcher.add(part);
     if (batcher.isFull) yield batcher.take(clock.nowMs());
@@ -197,8 +200,9 @@ class LocalScan {
   }
 }
 
-function* latestParts(hosts: readonly HostRecord[], { start, end }: ScanRequest): Generator<ScanPart> {
+function* latestParts(hosts: readonly HostRecord[], { start, end, pasts }: ScanRequest): Generator<ScanPart> {
   for (const host of hosts) {
+    if (pasts !== undefined && !isNeeded(pastOf(host), pasts)) continue;
     const { latestSchema, latestTimestamp } = host;
     const schemas = latestSchema && latestTimestamp >= start && latestTimestamp < end ? [latestSchema] : [];
     yield {

@@ -11,7 +11,7 @@ import {
   type Schema,
   type SummarisedHour,
 } from '@ringwatch/metrics';
-import { labelsOf, type HostRecord } from '@ringwatch/partition';
+import type { HostRecord } from '@ringwatch/partition';
 import { METRIC_NAME } from '@ringwatch/promql';
 import { isReadable, type HourSpan } from '@ringwatch/replica';
 import { HOUR_MS, REPORT_JOB } from '@ringwatch/samples';
@@ -85,8 +85,7 @@ export class ReportRollups implements RollupSource {
     const { hostId, samples } = host;
     const summaries = replica.targets.soleHistoryOf(hostId)?.target.summaries;
     const isSupported = supportOf(use).exact.some((kind) => kind !== 'imported');
-    if (summaries === undefined || !isSupported || mayBeSplit(targetLabels(hostId, labelsOf(host) ?? {})))
-      return;
+    if (summaries === undefined || !isSupported || mayBeSplit(targetLabels(hostId, host.labels))) return;
     // An imported series of the same hour may be a twin, which is joined sample by sample.
     const hasSamples = (hour: number): boolean =>
       samples !== undefined && samples.lastMs >= hour * 1_000 && samples.firstMs <= hour * 1_000 + HOUR_MS;

@@ -67,6 +67,7 @@ async function describeHosts(
   // A new host or a change of labels raises `lastChange`. Without those, a deletion lowers `count`.
   let [count, lastChange, until] = [0, 0, -Infinity];
   const retentionsMs = new Set([ROLLUP_RETENTION_MS]);
+  let rewrites = 0;
   let oldestSumMs = 0;
   let rollupsSince = 0;
   for (const [i, host] of hosts.entries()) {
@@ -74,6 +75,7 @@ async function describeHosts(
     if (!scope.has(host.hostId)) continue;
     count++;
     lastChange = Math.max(lastChange, state.labelledIndexOf(host));
+    rewrites += host.past.rewrites;
     const expiry = expiryOf(replica, host, nowMs);
     until = Math.max(until, expiredUntil(expiry));
     rollupsSince = expiry[0].rollupsSince ?? 0;
@@ -88,8 +90,9 @@ async function describeHosts(
   // An import of rollups bypasses the log, except for the samples that extend the span of their hosts.
   const rollups = range.start < until ? [replica.rollups.merges, oldestSumMs] : [];
   if (range.start < rollupsSince) rollups.push(rollupsSince);
+  const ofHosts = [count, lastChange, rewrites, addedIds];
   return {
-    base: [count, lastChange, addedIds, state.routes.since, refused.count, marks, [...retentionsMs], rollups],
+    base: [ofHosts, state.routes.since, refused.count, marks, [...retentionsMs], rollups],
     expiredUntil: until,
     edges: Array.from(retentionsMs, (retentionMs) => (nowMs - retentionMs) / 1_000),
     gaps: (await Promise.all(checks)).flat(),

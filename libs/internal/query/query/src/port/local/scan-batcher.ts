@@ -1,12 +1,10 @@
 /** Packs the parts of a scan into batches that are cheap to send: two flat arrays and a few small objects. */
-import { isFromFuture } from '@ringwatch/kernel';
 import { chunkSchemaHash, upgradeSeriesKey, type Schema } from '@ringwatch/metrics';
 import { intervalOf, type HostRecord } from '@ringwatch/partition';
 import type { HostPart, Missing, RowRun } from '@ringwatch/replica';
-import { cachedLabelsOf } from '../../model/host-labels.ts';
+import type { Past } from '../../model/past.ts';
 import { sizeOfRollups, type RollupPart } from '../../model/rollup-request.ts';
 import type { SeriesFilter } from '../../model/series-filter.ts';
-import { UP } from '../../model/up.ts';
 import { sizeOfPart, type ImportedPart } from '../imported-part.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from '../scan-batch.ts';
 
@@ -46,6 +44,11 @@ export class ScanBatcher {
     for (const schema of schemas) this.#addSchema(schema);
     const hashes = [...new Set(schemas.map(({ hash }) => hash))];
     this.#addHost(host, { ...NO_REPORTS, schemas: hashes, isLast });
+  }
+
+  addPast(host: HostRecord, past: Past): void {
+    this.#addHost(host, { ...NO_REPORTS, past, isLast: true });
+    this.#size += (past.runs.length + past.periods.length) * KEY_BYTES;
   }
 
   addImported(host: HostRecord, imported: ImportedPart): void {
@@ -117,10 +120,9 @@ export class ScanBatcher {
   #addHost(host: HostRecord, data: Omit<ScannedHost, 'hostId' | 'labels' | 'intervalMs' | 'newest'>): void {
     this.#hosts.push({
       hostId: host.hostId,
-      labels: cachedLabelsOf(host),
+      labels: host.labels ?? {},
       intervalMs: intervalOf(host),
       newest: newestOf(host),
-      ...(this.content === 'reports' && { latestUp: latestUpOf(host), ...findEarlyArrival(host) }),
       ...data,
     });
     this.#size += HOST_BYTES;
@@ -136,18 +138,7 @@ export class ScanBatcher {
   }
 }
 
-export function latestUpOf({ latestSchema, latestValues }: HostRecord): number {
-  const column = latestSchema?.keys.indexOf(UP) ?? -1;
-  return column < 0 ? Number.NaN : latestValues.readDoubleLE(column * 8);
-}
-
 /** The highest timestamp of the host, which is not its latest report's after its clock went back. */
 export function newestOf({ latestTimestamp, clockWentBackFrom = 0 }: HostRecord): number {
   return Math.max(latestTimestamp, clockWentBackFrom);
-}
-
-/** Returns `ScannedHost.arrivedMs`, if the host needs it. */
-export function findEarlyArrival(host: HostRecord): { readonly arrivedMs: number } | undefined {
-  const arrivedMs = Math.floor(host.samples?.reportedMs ?? host.lastSeenMs);
-  return isFromFuture(host.latestTimestamp * 1_000, arrivedMs) ? { arrivedMs } : undefined;
 }

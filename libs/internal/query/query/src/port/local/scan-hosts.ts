@@ -3,7 +3,7 @@ import { HostScope } from '@ringwatch/access';
 import { hasReports, type HostRecord } from '@ringwatch/partition';
 import { compileMatcher } from '@ringwatch/promql';
 import type { Scan, ReplicaView } from '@ringwatch/replica';
-import { cachedLabelsOf, targetLabels } from '../../model/host-labels.ts';
+import { targetLabels } from '../../model/host-labels.ts';
 import { importHostsOf, reportHostsOf, sampleHostsOf, type HostIds } from '../../model/selector-hosts.ts';
 import type { SeriesFilter } from '../../model/series-filter.ts';
 import type { ScanRequest } from '../scan-batch.ts';
@@ -50,7 +50,7 @@ export class ScanHosts {
       hostIds === undefined ? replica.state.hosts.activeSince(Infinity) : hostsOf(replica, hostIds),
       (host) =>
         hasReports(host) &&
-        (!filter.hasLabelMatchers || filter.mayMatchHost(targetLabels(host.hostId, cachedLabelsOf(host)))),
+        (!filter.hasLabelMatchers || filter.mayMatchHost(targetLabels(host.hostId, host.labels))),
     );
   }
 

@@ -27,7 +27,7 @@ export async function* readBatches(
   const turns = searchAhead(partitions, {
     open: (partition) => partition.openScan(),
     find: async (partition, scan, onSeries) => {
-      const timed = new Set(await findTimedHosts(partition, reportTimes));
+      const timed = new Set(reportTimes === undefined ? [] : partition.reporting.keys());
       return { timed, found: await partition.find(scan, timed, onSeries) };
     },
     readsRows: true,
@@ -44,14 +44,6 @@ export async function* readBatches(
     }
     if (timed.size > 0) yield builder.finish();
   }
-}
-
-async function findTimedHosts(
-  partition: PartitionBlocks,
-  reportTimes: SeriesRequest['reportTimes'],
-): Promise<Iterable<string>> {
-  if (reportTimes === undefined) return [];
-  return reportTimes === 'up' ? partition.hostsWithUp() : partition.reporting.keys();
 }
 
 class BatchBuilder {
@@ -94,8 +86,7 @@ class BatchBuilder {
       const next = all[i + 1]?.id;
       series.push(this.#convert(one));
       if (next?.hostId === hostId && next.origin === origin) continue;
-      const latest = this.partition.reporting.get(hostId);
-      const host = latest === undefined ? { hostId } : { hostId, latest };
+      const host = { hostId };
       batches.push(createBatch({ host, origin, unit: origin === 'imported' ? 'ms' : this.unit }, series));
       series = [];
     }

@@ -8,7 +8,6 @@ import {
   type Segment,
 } from '@ringwatch/history-blocks';
 import { HOUR_MS } from '@ringwatch/samples';
-import { upReachMs } from '../../model/up.ts';
 import { isListingFull } from '../listings.ts';
 import type { ListedSeries, Listing, ListRequest, SourceRead } from '../source.ts';
 import type { PartitionBlocks } from './partition-blocks.ts';
@@ -27,21 +26,6 @@ export async function listBlocks(
   await listScans(read, rolled, 'hourly', listing);
 }
 
-/** @param timed the hosts whose `up` the selector matches. */
-function listUp(
-  request: ListRequest,
-  partition: PartitionBlocks,
-  timed: ReadonlySet<string>,
-  listing: Listing,
-): void {
-  for (const { hostId, newest, intervalMs } of partition.reporting.values()) {
-    // The computed `up` outlives the reports.
-    const isUp = newest * 1_000 <= request.endMs && newest * 1_000 + upReachMs(intervalMs) > request.startMs;
-    const id = { origin: 'reported', hostId, key: REPORTS_KEY } as const;
-    if (isUp && timed.has(hostId)) listing.add({ ...id, labels: partition.labelsOf(id), lifetime: request });
-  }
-}
-
 async function listScans(
   { context, request }: SourceRead<ListRequest>,
   partitions: readonly PartitionBlocks[],
@@ -55,21 +39,19 @@ async function listScans(
   const turns = searchAhead(partitions, {
     open: (partition) => (resolution === 'raw' ? partition.openScan() : partition.openHourlyScan()),
     find: async (partition, scan, onSeries) => {
-      const timed = new Set(await partition.hostsWithUp());
-      if (!usesPostings) return { timed, found: await partition.find(scan, timed, onSeries) };
+      if (!usesPostings) return { found: await partition.find(scan, new Set(), onSeries) };
       const remote = scan.blocks.filter((block) => scan.reader.isRemote(block));
       await Promise.allSettled(remote.map((block) => scan.reader.postings(block, listing.name)));
-      return { timed, found: await scan.find({ hostIds: { reported: [...timed] }, names: [REPORTS_KEY] }) };
+      return { found: [] };
     },
     readsRows: false,
   });
   for (const { partition, scan, find } of turns) {
     if (isListingFull(listing)) return;
-    const { timed, found } = await find();
-    if (resolution === 'raw') listUp(request, partition, timed, listing);
+    const { found } = await find();
     for (const series of found) {
       if (isListingFull(listing)) return;
-      listing.add(toListed(partition, series, request));
+      listing.add(toListed(partition, series));
       const pause = context.checkpoint(LABELS_WORK);
       if (pause !== undefined) await pause;
     }
@@ -79,14 +61,10 @@ async function listScans(
   }
 }
 
-function toListed(
-  partition: PartitionBlocks,
-  { id, segments }: FoundSeries,
-  request: ListRequest,
-): ListedSeries {
+function toListed(partition: PartitionBlocks, { id, segments }: FoundSeries): ListedSeries {
   const startMs = Math.min(...segments.map(({ segment }) => segment.clock.firstMs));
   const endMs = Math.max(...segments.map(({ block, segment }) => lastMsOf(block, segment)));
-  const lifetime = id.key === REPORTS_KEY ? request : { startMs, endMs };
+  const lifetime = { startMs, endMs };
   return { hostId: id.hostId, origin: id.origin, labels: partition.labelsOf(id), lifetime };
 }
 
@@ -112,7 +90,7 @@ async function addNewValues(
       for (const segment of await scan.segmentsIn(block, [page])) {
         const { origin, hostId, clock } = segment;
         const lifetime = { startMs: clock.firstMs, endMs: lastMsOf(block, segment) };
-        if (hosts[origin].has(hostId))
+        if (hosts[origin].has(hostId) && segment.key !== REPORTS_KEY)
           listing.add({ hostId, origin, labels: partition.labelsOf(segment), lifetime });
       }
     }

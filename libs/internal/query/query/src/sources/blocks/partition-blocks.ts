@@ -158,17 +158,6 @@ export class PartitionBlocks {
     return parsed;
   }
 
-  /** Returns the hosts whose `up` the selector matches. */
-  async hostsWithUp(): Promise<readonly string[]> {
-    const { filter, regexes } = this.read;
-    if (!filter.matchesName(UP_KEY.name)) return [];
-    const upOf = (hostId: string): Labels => this.labelsOf({ origin: 'reported', hostId, key: REPORTS_KEY });
-    return regexes.filter(
-      [...this.reporting.keys()].filter((hostId) => filter.matches(upOf(hostId))),
-      upOf,
-    );
-  }
-
   /** Returns the matching series, and the series `REPORTS_KEY` of the hosts `timed`. */
   async find(
     scan: BlockScan,

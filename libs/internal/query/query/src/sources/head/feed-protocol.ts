@@ -4,16 +4,16 @@
  *
  *     event     the next element of `events`
  *     samples   origin | count | count × (twice the series number, plus 1 if stale | time in ms | value)
- *     report    origin | schema | timestamp in seconds | interval in ms | the values of the schema
+ *     report    origin | schema | timestamp in seconds | the values of the schema
  *     late      as `report`, for a report that is not the newest of its host
- *     latest    origin | the host's newest timestamp | its interval | `up` in its latest report | `arrivedMs`
  */
 import type { Labels } from '@ringwatch/metrics';
 import type { Missing } from '@ringwatch/replica';
 import type { TimeSpan } from '@ringwatch/series-index';
 import type { HostRetention } from '../../model/expiry.ts';
+import type { Past } from '../../model/past.ts';
 
-export const Operation = { event: 0, samples: 1, report: 2, late: 3, latest: 4 } as const;
+export const Operation = { event: 0, samples: 1, report: 2, late: 3 } as const;
 
 /** Introduces the reports or the imported series of one host. */
 export interface OriginEvent {
@@ -37,6 +37,8 @@ export type FeedEvent =
   /** After `ready`, the feed has introduced every origin of the partition. */
   | { readonly type: 'attach' | 'ready' | 'detach'; readonly partition: number }
   | { readonly type: 'remove'; readonly origin: number }
+  /** Precedes the reports that have changed it. Other reports only extend its last run. */
+  | { readonly type: 'past'; readonly origin: number; readonly past: Past }
   /** The host has an older sample than before, so scans may now find more of its history in the store. */
   | { readonly type: 'older'; readonly origin: number; readonly oldestMs: number }
   /** Gives series numbers their keys, or new keys after a trim has freed them. */

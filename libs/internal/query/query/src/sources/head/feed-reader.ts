@@ -3,7 +3,7 @@ import { upgradeSeriesKey, type SeriesKey } from '@ringwatch/metrics';
 import { parseStoredKey } from '../../model/host-labels.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';
 import { Operation, type FeedBatch, type FeedEvent, type OriginEvent } from './feed-protocol.ts';
-import { HostedHead, HostOrigin, NO_SERIES, UNREPORTED_UP } from './host-origin.ts';
+import { HostedHead, HostOrigin, NO_SERIES } from './host-origin.ts';
 
 interface ParsedSchema {
   readonly texts: readonly string[];
@@ -48,7 +48,6 @@ export class FeedReader {
       }
       const origin = this.#originOf(cells[at + 1] as number);
       if (operation === Operation.samples) at = addSamples(origin, cells, at + 2);
-      else if (operation === Operation.latest) at = setLatest(origin, cells, at + 2);
       else {
         this.#useSchema(origin, cells[at + 2] as number);
         at =
@@ -75,6 +74,8 @@ export class FeedReader {
         return this.#addOrigin(event);
       case 'remove':
         return this.#remove(event.origin);
+      case 'past':
+        return this.#originOf(event.origin).setPast(event.past);
       case 'older':
         return setOldest(this.#originOf(event.origin), event.oldestMs);
       case 'keys':
@@ -117,7 +118,7 @@ export class FeedReader {
     origin.isRemoved = true;
     origin.head.removedOrigins++;
     origin.ids = [];
-    origin.rowIds = [];
+    if (origin.kind === 'reported') origin.head.pasts.delete(origin.hostId);
     origin.schema = undefined;
     origin.head.resetBounds();
     this.#origins.delete(number);
@@ -128,8 +129,6 @@ export class FeedReader {
     const { texts, keys } = this.#schemas.get(number) as ParsedSchema;
     origin.schema = { number, texts };
     origin.ids = keys.map((key) => origin.internReported(key));
-    origin.upColumn = origin.ids.indexOf(origin.upId);
-    origin.rowIds = [...(origin.upColumn < 0 ? [origin.upId] : []), origin.intervalId, ...origin.ids];
   }
 }
 
@@ -163,23 +162,15 @@ function addSamples({ head, ids, pages }: HostOrigin, cells: Float64Array, start
 
 /** NaN means that the report lacks the value. */
 function addReport(origin: HostOrigin, cells: Float64Array, start: number): number {
-  const { head, rowIds, upColumn, latest } = origin;
-  const intervalMs = cells[start + 1] as number;
+  const { head, ids } = origin;
   const timestamp = cells[start] as number;
-  latest.newest = Math.max(latest.newest, timestamp);
-  latest.arrivedMs = Infinity;
-  latest.intervalMs = intervalMs || latest.intervalMs;
-
-  latest.latestUp = upColumn < 0 ? Number.NaN : (cells[start + 2 + upColumn] as number);
   const timeMs = Math.round(timestamp * 1_000);
   if (timeMs / 1_000 !== timestamp) origin.isVerbatim = false;
   // A load in flight would remove a report that its scan has missed.
   if (timeMs < origin.completeFromMs) origin.invalidate(timeMs, 'samples');
-  // Without a column of its own, `up` takes the cell of the timestamp.
-  if (Number.isNaN(latest.latestUp)) cells[upColumn < 0 ? start : start + 2 + upColumn] = UNREPORTED_UP;
-  const rowAt = upColumn < 0 ? start : start + 1;
-  head.appendRow(rowIds, timeMs, cells, rowAt);
-  return rowAt + rowIds.length;
+  origin.extendPast(timeMs);
+  head.appendRow(ids, timeMs, cells, start + 1);
+  return start + 1 + ids.length;
 }
 
 /** A report wins or loses its timestamp as a whole. A scan decides that when the host is loaded again. */
@@ -187,16 +178,7 @@ function addLate(origin: HostOrigin, cells: Float64Array, start: number): number
   const { head, ids } = origin;
   const timeMs = Math.round((cells[start] as number) * 1_000);
   for (const id of ids) head.observe(id, timeMs);
-  head.observe(origin.upId, timeMs);
-  head.observe(origin.intervalId, timeMs);
+  origin.extendPast(timeMs);
   origin.invalidate(timeMs, 'samples');
-  return start + 2 + ids.length;
-}
-
-function setLatest({ latest }: HostOrigin, cells: Float64Array, start: number): number {
-  latest.newest = cells[start] as number;
-  latest.intervalMs = cells[start + 1] as number;
-  latest.latestUp = cells[start + 2] as number;
-  latest.arrivedMs = cells[start + 3] as number;
-  return start + 4;
+  return start + 1 + ids.length;
 }

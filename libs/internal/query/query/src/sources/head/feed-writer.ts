@@ -54,6 +54,8 @@ export class FeedWriter {
     this.reserve(Operation.event, 0);
     this.#events.push(event);
     this.#eventBytes += ITEM_BYTES;
+    if (event.type === 'past')
+      this.#eventBytes += ITEM_BYTES * (event.past.runs.length + event.past.periods.length);
     if ('keys' in event)
       for (const { length } of event.keys) this.#eventBytes += Math.max(ITEM_BYTES, length);
   }

@@ -2,22 +2,18 @@
 import type { Labels } from '@ringwatch/promql';
 import { SampleBuffer, type Samples, type TimeSpan } from '@ringwatch/series-index';
 import type { KeyedSeries } from '../../model/rolled-series.ts';
-import { UP } from '../../model/up.ts';
-import { createBatch, REPORTS_KEY, type Batch } from '../batch.ts';
+import type { Batch } from '../batch.ts';
 import { ClaimLost } from '../claim-lost.ts';
 import type { SourceContext } from '../source-context.ts';
 import type { BatchStream } from '../source.ts';
 import type { CachedPart, HeadPlan, PlannedMatches } from './head-plan.ts';
 import type { HostOrigin } from './host-origin.ts';
 import type { LabelledSeries, Match } from './selections.ts';
-import { SeriesEnds } from './series-ends.ts';
 
 /** The work that a series counts as, besides its samples. */
 const SERIES_WORK = 50;
 /** The work of one batch: a fraction of a millisecond. */
 const BATCH_WORK = 20_000;
-const REPORT_WORK = 10;
-const NO_SAMPLES = { timestamps: new Float64Array(0), values: new Float64Array(0) };
 
 export class HeadCursor {
   readonly #buffer = new SampleBuffer();
@@ -83,8 +79,7 @@ export class HeadCursor {
       this.#position = 0;
       this.#open = this.#next();
       if (this.#open === undefined) return 'nothing';
-      if (this.plan.needs === 'up') this.#readReports(batches, this.#open);
-      else if (this.#open.labelled.length === this.#open.ids.length) this.#series = this.#open.labelled;
+      if (this.#open.labelled.length === this.#open.ids.length) this.#series = this.#open.labelled;
       else if (this.#mayHaveSamples(this.#open)) return 'labels';
     }
   }
@@ -94,15 +89,12 @@ export class HeadCursor {
     const targets: Labels[] = [];
     let sampleCount = 0;
     const cached = this.plan.cachedParts.get(host);
-    const { request } = this.plan;
-    const marksEnds = request.firstInstantMs !== undefined && host.completeIds !== undefined;
-    const ends = marksEnds ? new SeriesEnds(host, request, this.#buffer) : undefined;
     for (; this.#position < all.length && this.#work < BATCH_WORK; this.#position++) {
       const { id, key, labels, target } = all[this.#position] as LabelledSeries;
       const samples = cached === undefined ? this.read(id) : this.#readJoined(id, key, cached);
       this.#work += SERIES_WORK;
       if (samples === undefined) continue;
-      const { timestamps, values, stale } = ends?.mark(labels, samples) ?? samples;
+      const { timestamps, values, stale } = samples;
       series.push({ key, labels, timestamps, values, stale });
       if (target !== targets.at(-1)) targets.push(target);
       sampleCount += values.length;
@@ -124,23 +116,6 @@ export class HeadCursor {
   #readJoined(id: number, key: string, { span, pages }: CachedPart): Samples | undefined {
     const recent = this.read(id, { startMs: span.endMs + 1, endMs: this.plan.request.endMs });
     return pages.read(key, span, recent);
-  }
-
-  #readReports(batches: Batch[], match: Match): void {
-    if (!match.matchesUp) return;
-    const { hostId, latest, upId, intervalId } = match.origin;
-    const labels = this.plan.selection.upLabelsOf(match);
-    const { timestamps, values } = this.read(upId) ?? NO_SAMPLES;
-    const intervals = this.read(intervalId) ?? NO_SAMPLES;
-    const series = [
-      { key: REPORTS_KEY, labels, timestamps, values: intervals.values },
-      { key: UP, labels, timestamps, values },
-    ];
-    batches.push(
-      createBatch({ host: { hostId, latest: { ...latest } }, origin: 'reported', unit: 'ms' }, series),
-    );
-    this.context.countSamples(values.length);
-    this.#work += 2 * SERIES_WORK + values.length * REPORT_WORK;
   }
 
   /** Label sets are expensive, and a host whose matching series have all ended needs none. */

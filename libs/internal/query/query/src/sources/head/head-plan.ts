@@ -13,8 +13,8 @@ import type { Match, Selection } from './selections.ts';
 
 const UPDATES_MAX = 4;
 
-/** `up` needs the reports of the matching hosts. `postings` is a listing that uses no {@link Match}. */
-type Needs = 'samples' | 'up' | 'labels' | 'postings';
+/** `postings` is a listing that uses no {@link Match}. */
+type Needs = 'samples' | 'labels' | 'postings';
 
 /** The matches in one head, and its floor when the plan was made. */
 export interface PlannedMatches {
@@ -195,9 +195,10 @@ export class HeadPlan {
   }
 
   #isUnsuitable(origin: HostOrigin): boolean {
-    const { exactRange, ignoresExpiry = false, startMs } = this.request;
+    const { exactRange, needsStoredKeys = false, ignoresExpiry = false, startMs } = this.request;
     if (origin.future?.overlaps(this.request)) return true;
-    if ((exactRange !== undefined || this.#followsBlocks) && !origin.isVerbatim) return true;
+    if ((exactRange !== undefined || needsStoredKeys || this.#followsBlocks) && !origin.isVerbatim)
+      return true;
     return ignoresExpiry && this.#mayHaveExpired(origin, startMs);
   }
 
@@ -211,7 +212,7 @@ export class HeadPlan {
   }
 
   get #readsSamples(): boolean {
-    return this.needs === 'samples' || this.needs === 'up';
+    return this.needs === 'samples';
   }
 
   #lacksSamples({ origin, ids }: Match): boolean {
@@ -220,8 +221,7 @@ export class HeadPlan {
     const coveredFromMs = head.coveredFromMs(origin);
     if (startMs >= coveredFromMs) return false;
     const untilMs = Math.min(endMs, coveredFromMs - 1);
-    const needed = this.needs === 'up' ? [origin.upId] : ids;
-    return needed.some((id) => head.mayHaveSamples(id, startMs, untilMs));
+    return ids.some((id) => head.mayHaveSamples(id, startMs, untilMs));
   }
 
   #readEarlierPart(origin: HostOrigin): void {

@@ -41,7 +41,7 @@ describe.each(['local', 'shared'] as const)('with a %s store', (kind) => {
     const { bench, request, values, warmUp, scans, write } = open(kind);
     await write([{ __name__: 'one', instance: 'x', namespace: 'a' }, ...pods(500)]);
     await write(Array.from({ length: 100 }, (_, i) => ({ __name__: 'fleet', instance: `i${i}` })));
-    await bench.submit(reportOf('web', bench.now, { load: 3 }));
+    await bench.submit({ ...reportOf('web', bench.now, { load: 3 }), intervalMs: 60_000 });
     await bench.advance(90);
     await warmUp();
     await write([{ __name__: 'one', instance: 'x', namespace: 'b' }]);
@@ -134,7 +134,7 @@ test('a load that meets a failed store is not taken for complete, and is repeate
 test('a late report that was loaded while the store was down loses to the stored report', async () => {
   const { bench, values, warmUp, scans } = open('shared');
   const time = bench.now;
-  await bench.submit(reportOf('a', time, { first: 1 }));
+  await bench.submit({ ...reportOf('a', time, { first: 1 }), intervalMs: 60_000 });
   await bench.advance(150);
   for (const store of bench.stores) store.isFailing = true;
   await bench.submit(reportOf('a', time, { first: 2, second: 3 }));
@@ -169,7 +169,7 @@ test('a query whose samples are evicted while it runs starts again with scans', 
   });
   onTestFinished(() => read.mockRestore());
   expect(await values('sum(m)')).toEqual([6]);
-  expect(scans()).toHaveLength(1);
+  expect(scans().filter(({ content }) => content === 'samples')).toHaveLength(1);
 });
 
 test('the series of deleted hosts leave the index', async () => {

@@ -1,12 +1,12 @@
 /** The head as a source of one query. The query passes the read barrier of each partition once. */
 import type { Missing } from '@ringwatch/replica';
-import { KeySelection } from '../../model/key-selection.ts';
-import { UP } from '../../model/up.ts';
+import { isNeeded, type Past, type PastRequest } from '../../model/past.ts';
 import type {
   BatchStream,
   Claim,
   Listing,
   ListRequest,
+  Selector,
   SeriesRequest,
   Slice,
   Source,
@@ -48,14 +48,12 @@ export class HeadSource implements Source, HeadView {
   }
 
   async select(read: SourceRead<SeriesRequest>): Promise<Claim> {
-    const { isDurable = false, metrics, reportTimes } = read.request;
-    // The head keeps the times of reports, and their key `up`, only as inputs of the computed `up`.
-    const selectsUp = metrics !== undefined && new KeySelection(read.request).maySelect(UP);
-    if (isDurable || selectsUp || reportTimes === 'all') return { streams: [], remaining: read.slices };
+    const { isDurable = false, reportTimes } = read.request;
+    if (isDurable || reportTimes !== undefined) return { streams: [], remaining: read.slices };
     const streams: BatchStream[] = [];
     const remaining: Slice[] = [];
     for (const slice of read.slices) {
-      const plan = await HeadPlan.of(this, read, slice, reportTimes ?? 'samples');
+      const plan = await HeadPlan.of(this, read, slice, 'samples');
       const hasMatches = plan.heads.some(({ matches }) => matches.length > 0);
       if (hasMatches) streams.push(new HeadCursor(read.context, plan).batches());
       remaining.push(...plan.remaining);
@@ -72,6 +70,26 @@ export class HeadSource implements Source, HeadView {
       const plan = await HeadPlan.of(this, read, slice, needs);
       await read.context.run(new IndexListing(plan, listing, this.nowMs).run());
       remaining.push(...plan.remaining);
+    }
+    return remaining;
+  }
+
+  async pasts(read: SourceRead<Selector & PastRequest>, found: Past[]): Promise<readonly Slice[]> {
+    const { context, request } = read;
+    const remaining: Slice[] = [];
+    for (const slice of read.slices) {
+      const partitions = slice.partitions ?? context.partitionsOf(slice.hostIds);
+      await this.pass(partitions);
+      const lacking = partitions.filter((partition) => this.headOf(partition) === undefined);
+      if (lacking.length > 0) remaining.push({ ...slice, partitions: lacking });
+      for (const partition of partitions) {
+        const pasts = this.headOf(partition)?.pasts;
+        if (pasts === undefined) continue;
+        context.addGaps(this.gapsOf(partition));
+        for (const past of slice.hostIds?.map((hostId) => pasts.get(hostId)) ?? pasts.values())
+          if (past !== undefined && isNeeded(past, request) && read.admits(past.hostId, 'reported'))
+            found.push(past);
+      }
     }
     return remaining;
   }

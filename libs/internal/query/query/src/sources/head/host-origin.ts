@@ -1,19 +1,17 @@
 /** The reports or the imported series of one host in the head, and the partition that holds them. */
-import { SOURCE_COMPLETE_METRIC, type SeriesKey } from '@ringwatch/metrics';
+import type { SeriesKey } from '@ringwatch/metrics';
+import type { Run } from '@ringwatch/partition';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { Origin, PartitionHead } from '@ringwatch/series-index';
 import { expiredUntil, expiryOf, type HostRetention } from '../../model/expiry.ts';
 import { seriesLabels, targetLabels } from '../../model/host-labels.ts';
-import { UP_KEY } from '../../model/up.ts';
+import type { Past } from '../../model/past.ts';
 import type { OriginEvent } from './feed-protocol.ts';
 import { FutureSamples } from './future-samples.ts';
 import type { HostPages } from './host-pages.ts';
 
 export const NO_SERIES = -1;
-/** The value of `up` for a report that has none. Reported values are finite, and NaN means no sample. */
-export const UNREPORTED_UP = -Infinity;
 const NO_PAGES: readonly HostPages[] = [];
-const NO_LABELS: Labels = Object.create(null);
 
 export class HostOrigin extends Origin {
   readonly hostId: string;
@@ -29,21 +27,11 @@ export class HostOrigin extends Origin {
   /** The id of each series number, or of each column of `schema`. */
   ids: number[] = [];
   schema: { readonly number: number; readonly texts: readonly string[] } | undefined;
-  /** The series of a row: `up` unless the schema has it, the interval, and `ids`. */
-  rowIds: readonly number[] = [];
-  /** The column of `schema` that has `up`, or -1. */
-  upColumn = -1;
   /** All series of the reports. */
   readonly reportedIds: number[] = [];
-  /** Two series with a sample per report, from which `up` is computed: its value of `up` and its interval. */
-  readonly upId: number = NO_SERIES;
-  readonly intervalId: number = NO_SERIES;
-  /** The series that say whether a source of the agent is complete, by the name of the source. */
-  completeIds: Map<string, number> | undefined;
   /** The pages that the page cache holds or is loading. */
   pages = NO_PAGES;
-  /** As in `ScannedHost`. */
-  readonly latest = { newest: -Infinity, intervalMs: 0, latestUp: Number.NaN, arrivedMs: Infinity };
+  #lastRun: Run | undefined;
 
   constructor(
     readonly head: HostedHead,
@@ -60,9 +48,15 @@ export class HostOrigin extends Origin {
     this.shortestRetentionMs = Math.min(retention.retentionMs, ...pastMs);
     head.addOrigin(this);
     head.resetBounds();
-    if (this.target === undefined) return;
-    this.upId = this.internReported(UP_KEY);
-    this.intervalId = head.intern(this, NO_LABELS);
+  }
+
+  setPast(past: Past): void {
+    this.head.pasts.set(this.hostId, past);
+    this.#lastRun = past.runs.at(-1);
+  }
+
+  extendPast(timeMs: number): void {
+    if (this.#lastRun !== undefined && timeMs > this.#lastRun.lastMs) this.#lastRun.lastMs = timeMs;
   }
 
   /** True for an imported origin that has received every sample of the host's log entries. */
@@ -74,10 +68,6 @@ export class HostOrigin extends Origin {
     const { size } = this.head.index;
     const id = this.head.intern(this, seriesLabels(this.target as Labels, key));
     if (id === size) this.reportedIds.push(id);
-    if (id === size && key.name === SOURCE_COMPLETE_METRIC) {
-      this.completeIds ??= new Map();
-      this.completeIds.set(key.labels[0]?.[1] ?? '', id);
-    }
     const isAltered = ([name, value]: SeriesKey['labels'][number]): boolean =>
       value === '' || name === METRIC_NAME || name in (this.target as Labels);
     if (key.labels.some(isAltered)) this.isVerbatim = false;
@@ -97,6 +87,8 @@ export class HostedHead extends PartitionHead<HostOrigin> {
   /** True while the head has all origins of the partition and receives its entries. */
   isReady = false;
   removedOrigins = 0;
+  /** By the id of a reporting host. */
+  readonly pasts = new Map<string, Past>();
   #bounds: { readonly indexedFromMs: number; readonly retentionMs: number } | undefined;
 
   constructor(

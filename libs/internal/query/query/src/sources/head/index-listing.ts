@@ -5,7 +5,6 @@
 import type { Labels } from '@ringwatch/promql';
 import { PART_LABEL } from '@ringwatch/samples';
 import { listValues, type Steps } from '@ringwatch/series-index';
-import { upReachMs } from '../../model/up.ts';
 import { isListingFull } from '../listings.ts';
 import type { Listing } from '../source.ts';
 import type { HeadPlan } from './head-plan.ts';
@@ -46,8 +45,8 @@ export class IndexListing {
   *#addMatches(): Steps<void> {
     let visited = 0;
     for (const { matches } of this.plan.heads) {
-      for (const { origin, ids, matchesUp } of matches) {
-        for (const id of matchesUp ? [origin.upId, ...ids] : ids) {
+      for (const { origin, ids } of matches) {
+        for (const id of ids) {
           if (isListingFull(this.listing)) return;
           this.#addMatch(origin, id);
           visited++;
@@ -69,18 +68,13 @@ export class IndexListing {
       this.#add(origin, id, { [listing.name]: value });
   }
 
-  #add({ hostId, kind, head, upId }: HostOrigin, id: number, labels: Labels): void {
-    // The computed `up` outlives the reports.
-    const lifetime = id === upId ? this.plan.request : head.lifetimeOf(id);
-    this.listing.add({ hostId, origin: kind, labels, lifetime });
+  #add({ hostId, kind, head }: HostOrigin, id: number, labels: Labels): void {
+    this.listing.add({ hostId, origin: kind, labels, lifetime: head.lifetimeOf(id) });
   }
 
   #isListed(origin: HostOrigin, id: number): boolean {
     const { startMs, endMs } = this.plan.request;
-    const { head, latest } = origin;
-    const newestMs = latest.newest * 1_000;
-    if (id === origin.upId && newestMs <= endMs && newestMs + upReachMs(latest.intervalMs) > startMs)
-      return true;
+    const { head } = origin;
     if (!head.mayHaveSamples(id, startMs, endMs)) return false;
     const keptFromMs = Math.max(startMs, origin.expiredUntilMs(startMs, this.nowMs) + 1);
     if (head.hasSampleIn(id, { startMs: keptFromMs, endMs })) return true;

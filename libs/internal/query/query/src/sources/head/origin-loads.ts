@@ -4,13 +4,12 @@ import type { SampleBuffer, Samples, TimeSpan } from '@ringwatch/series-index';
 import { parseStoredKey } from '../../model/host-labels.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';
 import type { KeyedSeries } from '../../model/rolled-series.ts';
-import { UP } from '../../model/up.ts';
 import { scanRangeOf, type ScanRequest } from '../../port/scan-batch.ts';
 import { alignValues, presentSamples, REPORTS_KEY, roundToMs } from '../batch.ts';
 import type { SourceContext } from '../source-context.ts';
 import { scanTables } from '../windows/scan-tables.ts';
 import { TableBatch } from '../windows/table-batch.ts';
-import { UNREPORTED_UP, type HostOrigin } from './host-origin.ts';
+import type { HostOrigin } from './host-origin.ts';
 
 const SERIES_WORK = 300;
 const SAMPLE_WORK = 5;
@@ -52,7 +51,7 @@ export async function loadKeys(load: Load): Promise<void> {
       for (const hash of used.filter((one) => !loaded.has(one + hostId))) {
         loaded.add(hash + hostId);
         const ids = (schemas.get(hash) ?? []).map((key) => origin.internReported(key));
-        for (const id of [...ids, origin.upId]) head.observeEarlier(id, untilMs);
+        for (const id of ids) head.observeEarlier(id, untilMs);
         await context.checkpoint(ids.length * SERIES_WORK);
       }
     }
@@ -97,7 +96,6 @@ async function loadReports(load: Load): Promise<void> {
 /** Stores the reports of one host, series by series. */
 class HostLoad {
   readonly #timestamps: Float64Array;
-  #ups: Float64Array;
   /** Most keys are in the host's current schema, and need no lookup of their labels. */
   readonly #currentIds: ReadonlyMap<string, number | undefined>;
   /** The series that the scan has not delivered so far. */
@@ -112,18 +110,13 @@ class HostLoad {
     this.#timestamps = roundToMs(reports.timestamps);
     if (this.#timestamps.some((timeMs, row) => timeMs / 1_000 !== reports.timestamps[row]))
       origin.isVerbatim = false;
-    this.#ups = new Float64Array(this.#timestamps.length).fill(UNREPORTED_UP);
     this.#currentIds = new Map(origin.schema?.texts.map((key, column) => [key, origin.ids[column]]));
-    this.#absent = new Set(origin.reportedIds.filter((id) => id !== origin.upId));
+    this.#absent = new Set(origin.reportedIds);
   }
 
   add(series: Column): void {
     const { load, origin } = this;
     const values = alignValues(series, this.reports.timestamps);
-    if (series.key === UP) {
-      this.#ups = values.map((value) => (Number.isNaN(value) ? UNREPORTED_UP : value));
-      return;
-    }
     const samples = presentSamples(this.#timestamps, values);
     if (samples.values.length === 0) return;
     const id = this.#currentIds.get(series.key) ?? origin.internReported(parseStoredKey(series.key));
@@ -133,15 +126,8 @@ class HostLoad {
   }
 
   finish(): void {
-    const { load, origin } = this;
-    const all = this.#timestamps;
     for (const id of this.#absent) this.#restore(id, NO_SAMPLES);
-    // The last of several reports within one millisecond decides `up`. Both series must keep the same rows.
-    const isLast = (_: number, row: number): boolean => all[row] !== all[row + 1];
-    const timestamps = all.filter(isLast);
-    store(load, origin, origin.upId, { timestamps, values: this.#ups.filter(isLast) });
-    store(load, origin, origin.intervalId, { timestamps, values: this.reports.values.filter(isLast) });
-    load.onGrown();
+    this.load.onGrown();
   }
 
   /** An earlier load with a gap may have stored a report that loses its timestamp to a stored report. */

@@ -1,17 +1,11 @@
 /** Turns the applied entries of one replica into the feed. It runs on the main thread and only copies. */
 import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel';
 import type { Block, Schema } from '@ringwatch/metrics';
-import {
-  intervalOf,
-  ReportStatus,
-  type HostRecord,
-  type SampleGroup,
-  type SeriesTable,
-} from '@ringwatch/partition';
+import { ReportStatus, type HostRecord, type SampleGroup, type SeriesTable } from '@ringwatch/partition';
 import { acceptedGroups, deletedHosts, type RetainedEntry, type ChangeReader } from '@ringwatch/replica';
-import { cachedLabelsOf } from '../../model/host-labels.ts';
+import { lagMsOf, pastOf } from '../../model/past.ts';
 import type { RetentionHistory } from '../../port/local/retention-history.ts';
-import { findEarlyArrival, latestUpOf, newestOf } from '../../port/local/scan-batcher.ts';
+import { newestOf } from '../../port/local/scan-batcher.ts';
 import { Operation, type OriginEvent } from './feed-protocol.ts';
 import type { FeedWriter } from './feed-writer.ts';
 
@@ -23,6 +17,8 @@ interface FedReports {
   readonly origin: number;
   readonly labelledIndex: number;
   newestMs: number;
+  /** Describes the past that the query thread has. */
+  past: { revision: number; isDormant: boolean; lagMs: number } | undefined;
   /** The schema of the host's previous report, which the query thread keeps for the origin. */
   schemaHash: string;
   schema: number;
@@ -75,9 +71,9 @@ export class ReplicaFeed {
     if (entry.kind === 'reports') this.#addReports(entry.block, applied);
     else if (entry.kind === 'samples' && entry.block.copiedFrom === 0)
       for (const group of acceptedGroups(applied)) this.#addSamples(group);
-    else if (entry.kind === 'clock')
-      for (const [hostId, { origin }] of this.#reports)
-        this.#writeLatest(origin, this.replica.state.hosts.get(hostId) as HostRecord);
+    else if (entry.kind === 'retire' || entry.kind === 'past') this.#updatePast(entry.body.hostId);
+    else if (entry.kind === 'clock' || entry.kind === 'settings')
+      for (const hostId of this.#reports.keys()) this.#updatePast(hostId);
     else
       for (const hostId of deletedHosts(applied)) {
         this.#remove(this.#reports, hostId);
@@ -94,19 +90,18 @@ export class ReplicaFeed {
       const timestamp = block.timestampAt(at);
       const timeMs = Math.round(timestamp * 1_000);
       const fed = this.#reportsOf(host, timeMs);
+      this.#writePast(fed, host);
       const schema = schemas[block.schemaAt(at)] as Schema;
       if (fed.schemaHash !== schema.hash) fed.schema = writer.schemaNumber(schema);
       fed.schemaHash = schema.hash;
 
       const isNewest = statuses[i] === ReportStatus.accepted && timeMs > fed.newestMs;
-      const cell = writer.reserve(isNewest ? Operation.report : Operation.late, 4 + schema.keys.length);
+      const cell = writer.reserve(isNewest ? Operation.report : Operation.late, 3 + schema.keys.length);
       writer.cells[cell] = fed.origin;
       writer.cells[cell + 1] = fed.schema;
       writer.cells[cell + 2] = timestamp;
-      writer.cells[cell + 3] = block.intervalMsAt(at);
-      block.bytes.copy(writer.bytes, 8 * (cell + 4), block.valuesAt(at), block.next(at));
+      block.bytes.copy(writer.bytes, 8 * (cell + 3), block.valuesAt(at), block.next(at));
       if (isNewest) fed.newestMs = timeMs;
-      if (!isNewest || findEarlyArrival(host) !== undefined) this.#writeLatest(fed.origin, host);
     }
   }
 
@@ -115,6 +110,7 @@ export class ReplicaFeed {
     const { count } = group;
     const host = state.hosts.get(group.hostId) as HostRecord;
     const fed = this.#samplesOf(host, group.lastMs);
+    this.#updatePast(host.hostId);
     if (group.firstMs < fed.oldestMs) {
       fed.oldestMs = group.firstMs;
       this.writer.event({ type: 'older', origin: fed.origin, oldestMs: fed.oldestMs });
@@ -163,11 +159,12 @@ export class ReplicaFeed {
     const isNew = known === undefined && this.#remaining === undefined;
     const newestMs = isNew ? -Infinity : Math.round(newestOf(host) * 1_000);
     const future = this.#findFuture(newestMs);
-    const fields = { labels: cachedLabelsOf(host), oldestMs: -Infinity, future };
+    const fields = { labels: host.labels ?? {}, oldestMs: -Infinity, future };
     const origin = this.#introduce(host, newestMs, fields, isNew ? timeMs : -Infinity);
-    const fed = { origin, labelledIndex, newestMs: future?.startMs ?? newestMs, schemaHash: '', schema: 0 };
+    const unused = { schemaHash: '', schema: 0, past: undefined };
+    const fed = { origin, labelledIndex, newestMs: future?.startMs ?? newestMs, ...unused };
     this.#reports.set(host.hostId, fed);
-    this.#writeLatest(origin, host);
+    this.#writePast(fed, host);
     return fed;
   }
 
@@ -226,10 +223,21 @@ export class ReplicaFeed {
     return isFromFuture(newestMs, nowMs) ? { startMs: nowMs + SKEW_MS_MAX, endMs: newestMs } : undefined;
   }
 
-  #writeLatest(origin: number, host: HostRecord): void {
-    const { arrivedMs = Infinity } = findEarlyArrival(host) ?? {};
-    const cell = this.writer.reserve(Operation.latest, 5);
-    this.writer.cells.set([origin, newestOf(host), intervalOf(host), latestUpOf(host), arrivedMs], cell);
+  #updatePast(hostId: string): void {
+    const fed = this.#reports.get(hostId);
+    if (fed !== undefined) this.#writePast(fed, this.replica.state.hosts.get(hostId) as HostRecord);
+  }
+
+  /** Hot path. The lists are copied, because the batch is sent after later entries. */
+  #writePast(fed: FedReports, host: HostRecord): void {
+    const { revision, isDormant } = host.past;
+    const lagMs = lagMsOf(host);
+    if (fed.past?.revision === revision && fed.past.isDormant === isDormant && fed.past.lagMs === lagMs)
+      return;
+    fed.past = { revision, isDormant, lagMs };
+    const past = pastOf(host);
+    const runs = past.runs.map((run) => ({ ...run }));
+    this.writer.event({ type: 'past', origin: fed.origin, past: { ...past, runs } });
   }
 
   #remove(fed: Map<string, { readonly origin: number }>, hostId: string): void {

@@ -58,7 +58,12 @@ test.each(['local', 'shared'] as const)(
   async (kind) => {
     const countScans = async (rules: number) => {
       const bench = new QueryBench(kind);
-      await bench.submit(...['a', 'b', 'c'].map((hostId) => reportOf(hostId, bench.now, { load: 3 })));
+      await bench.submit(
+        ...['a', 'b', 'c'].map((hostId) => ({
+          ...reportOf(hostId, bench.now, { load: 3 }),
+          intervalMs: 60_000,
+        })),
+      );
       await bench.advance(90);
       const thread = bench.headThread();
       const reads = vi.spyOn(bench.local, 'read');

@@ -34,12 +34,10 @@ export interface LabelledSeries {
 /** The matching series of one origin. */
 export interface Match {
   readonly origin: HostOrigin;
-  /** Without the series from which `up` is computed. It only grows. */
+  /** It only grows. */
   readonly ids: number[];
-  matchesUp: boolean;
   /** A prefix of `ids`, ordered by key. */
   labelled: readonly LabelledSeries[];
-  upLabels: Labels | undefined;
 }
 
 interface PartitionMatches {
@@ -105,13 +103,6 @@ export class Selection {
     match.labelled = labelled.sort((a, b) => compareCodeUnits(a.key, b.key));
     this.onGrown(bytes);
   }
-
-  upLabelsOf(match: Match): Labels {
-    if (match.upLabels !== undefined) return match.upLabels;
-    match.upLabels = labelledSeries(match.origin, match.origin.upId).labels;
-    this.onGrown(BYTES.labels);
-    return match.upLabels;
-  }
 }
 
 /** The matchers of a cached expression are the same array in each of its queries. */
@@ -148,14 +139,13 @@ function dropRemoved(known: PartitionMatches): void {
 }
 
 function addMatch({ byOrigin }: PartitionMatches, origin: HostOrigin, id: number): void {
-  if (origin.isRemoved || id === origin.intervalId) return;
+  if (origin.isRemoved) return;
   let match = byOrigin.get(origin);
   if (match === undefined) {
-    match = { origin, ids: [], matchesUp: false, labelled: [], upLabels: undefined };
+    match = { origin, ids: [], labelled: [] };
     byOrigin.set(origin, match);
   }
-  if (id === origin.upId) match.matchesUp = true;
-  else match.ids.push(id);
+  match.ids.push(id);
 }
 
 /** A host's imported series precede its reports. */

@@ -22,15 +22,16 @@ describe.each(['local', 'routed'] as const)(
     test.each(['emptied', 'down'] as const)('a silent host is down, without a gap (%s)', async (failure) => {
       const { query } = await silentFleet(failure);
       const expected = { data: { result: [{ metric: { instance: 'dead' } }] }, warnings: [] };
-      expect(await query('up{job="ringwatch"} == 0')).toMatchObject(expected);
-      expect(await query('max_over_time(up[5m]) == 0')).toMatchObject(expected);
+      expect(await query('up{instance="dead"} == 0')).toMatchObject(expected);
+      expect(await query('max_over_time(up{instance="dead"}[5m]) == 0')).toMatchObject(expected);
+      expect((await query('count(up == 0)')).data.result[0].value[1]).toBe('2');
     });
 
     test('a host that has just returned is up, without a gap', async () => {
       const { bench, query } = await silentFleet('down');
       await bench.submit(reportOf('dead', bench.now, { load: 1 }));
       const expected = { data: { result: [{ value: [expect.any(Number), '1'] }] }, warnings: [] };
-      expect(await query('up')).toMatchObject(expected);
+      expect(await query('up == 1')).toMatchObject(expected);
       expect(await query('sum(up)')).toMatchObject(expected);
     });
   },

@@ -1,164 +1,101 @@
-/** The source of the computed `up` of the hosts that send reports. */
+/** The source of the computed `up` of the hosts that send reports. It reads their pasts, and no report. */
 import { compileMatcher, METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
-import { firstAbove } from '@ringwatch/promql/internal';
-import { nameMatcher } from '../../model/alias-selector.ts';
-import type { KeyedSeries } from '../../model/rolled-series.ts';
-import { UP, upReachMs } from '../../model/up.ts';
-import {
-  alignValues,
-  createBatch,
-  roundToMs,
-  seriesInSeconds,
-  type Batch,
-  type BatchHost,
-} from '../batch.ts';
+import { markReused } from '@ringwatch/promql/internal';
+import { seriesLabels } from '../../model/host-labels.ts';
+import { compareCodeUnits } from '../../model/scan-order.ts';
+import { SeriesFilter } from '../../model/series-filter.ts';
+import { UP, UP_KEY } from '../../model/up.ts';
+import { createBatch, type Batch } from '../batch.ts';
+import { isListingFull } from '../listings.ts';
+import { RegexMatchers } from '../regex-matchers.ts';
 import type { BatchStream, DerivedSource, SeriesRequest, SourceRead } from '../source.ts';
-import { upSeries, type UpReport } from './up-series.ts';
+import { countUpSamples, findStretches, upSamples, type Stretch } from './up-series.ts';
 
-/** `up` reads this far before its range at first, which finds the previous report of most hosts. */
-const MARGIN_MS = 180_000;
-/** It then searches this far back for the remaining hosts, and last through their whole reach. */
-const SEARCHES_MS = [3_600_000, 6 * 3_600_000];
-const REPORT_BYTES = 64;
-const BATCH_SAMPLES = 1_000;
+const BATCH_SAMPLES = 5_000;
+/** The work that a host counts as, besides its samples. */
+const HOST_WORK = 50;
+/** A sample is held twice while it is computed. */
+const SAMPLE_BYTES = 32;
+const UNREAD = 'the past of some hosts is still being read from the store; retry shortly';
 
-interface UpHost extends Required<Pick<BatchHost, 'hostId' | 'latest'>> {
+interface UpSeries {
+  readonly hostId: string;
   readonly labels: Labels;
-  readonly reports: UpReport[];
+  readonly stretches: readonly Stretch[];
 }
 
-/** By the matchers of a cached expression: the selector of `up`, or null if they cannot match it. */
-const upMatchers = new WeakMap<readonly Matcher[], readonly Matcher[] | null>();
+/** By the matchers of a cached expression. */
+const matchesUp = new WeakMap<readonly Matcher[], boolean>();
+/** By target. */
+const upLabels = new WeakMap<Labels, Labels>();
 
-/** It lists nothing, because the stored sources list `up` for each host that has reports. */
 export const UP_SOURCE: DerivedSource = {
-  // `up` depends on the host's current interval, and on reports long before the lookback.
+  // `up` changes with the time alone, and depends on reports long before the lookback.
   reachOf: (_, matchers) =>
-    narrowToUp(matchers) === null ? undefined : 'the expression selects the computed series up',
+    mayMatch(matchers) ? 'the expression selects the computed series up' : undefined,
+
   select: (read) => ({ streams: [selectUp(read)], remaining: [] }),
+
+  async list(read, listing) {
+    const { request } = read;
+    if (request.origin === 'imported' || !mayMatch(request.matchers)) return [];
+    for (const { hostId, labels, stretches } of await findSeries(read)) {
+      if (isListingFull(listing)) break;
+      if (stretches.some(({ endMs }) => endMs >= request.startMs))
+        listing.add({ hostId, origin: 'reported', labels, lifetime: request });
+    }
+    return [];
+  },
 };
 
-function narrowToUp(matchers: readonly Matcher[]): readonly Matcher[] | null {
-  const known = upMatchers.get(matchers);
-  if (known !== undefined) return known;
-  const mayMatch = matchers.every((matcher) => matcher.name !== METRIC_NAME || compileMatcher(matcher)(UP));
-  const narrowed = mayMatch ? [...matchers, nameMatcher(UP)] : null;
-  upMatchers.set(matchers, narrowed);
-  return narrowed;
+function mayMatch(matchers: readonly Matcher[]): boolean {
+  return matchesUp.getOrInsertComputed(matchers, () =>
+    matchers.every((matcher) => matcher.name !== METRIC_NAME || compileMatcher(matcher)(UP)),
+  );
 }
 
 async function* selectUp(read: SourceRead<SeriesRequest>): BatchStream {
   const { context, request } = read;
   let batches: Batch[] = [];
-  let samples = 0;
-  for await (const host of hostsWithPreviousReport(read)) {
-    const series = upSeries(host.labels, host.reports, request.startMs, request.endMs, context.nowMs());
-    context.countSamples(Math.max(0, series.values.length - host.reports.length));
-    batches.push(createBatch({ host, origin: 'reported', unit: 'ms' }, [{ key: UP, ...series }]));
-    samples += 1 + series.values.length;
-    if (samples < BATCH_SAMPLES) continue;
+  let work = 0;
+  for (const { hostId, labels, stretches } of await findSeries(read)) {
+    const count = countUpSamples(stretches, request);
+    context.countSamples(count);
+    context.checkMemory(count * SAMPLE_BYTES);
+    const series = { key: UP, labels, ...upSamples(stretches, request) };
+    if (series.values.length > 0)
+      batches.push(createBatch({ host: { hostId }, origin: 'reported', unit: 'ms' }, [series]));
+    work += HOST_WORK + count;
+    if (work < BATCH_SAMPLES) continue;
     yield batches;
+    await context.checkpoint(work);
     batches = [];
-    samples = 0;
+    work = 0;
   }
   if (batches.length > 0) yield batches;
 }
 
-/** Yields each host with its reports in the range, and with its last report before the range. */
-async function* hostsWithPreviousReport(read: SourceRead<SeriesRequest>): AsyncGenerator<UpHost> {
+/** In the order of a scan. */
+async function findSeries(read: SourceRead<SeriesRequest>): Promise<readonly UpSeries[]> {
   const { context, request } = read;
-  const { firstInstantMs = request.startMs } = request;
-  const startMs = request.startMs - MARGIN_MS;
-  const whole: SeriesRequest = {
-    matchers: narrowToUp(request.matchers) as readonly Matcher[],
-    scope: request.scope,
-    hostIds: request.hostIds,
-    startMs,
-    endMs: request.endMs,
-    firstInstantMs,
-    origin: 'reported',
-    reportTimes: 'up',
-    reportedUp: 'only',
-  };
-  /** The hosts whose last report before the range is not known yet. */
-  const open = new Map<string, UpHost>();
-  let heldReports = 0;
-  let reachMs = 0;
-  for await (const host of readHosts(read, whole)) {
-    const { reports } = host;
-    const { newest, intervalMs, latestUp } = host.latest;
-    if (newest * 1_000 + upReachMs(intervalMs) < request.startMs) continue;
-    // The replicated state has the last report of a silent host, so its `up` depends on no store.
-    if (newestMsOf(host) < startMs && latestUp !== undefined)
-      reports.push({ timeMs: newestMsOf(host), intervalMs, reported: latestUp });
-    if ((reports[0]?.timeMs ?? Infinity) <= firstInstantMs) {
-      yield host;
-      continue;
-    }
-    open.set(host.hostId, host);
-    reachMs = Math.max(reachMs, upReachMs(intervalMs));
-    heldReports += reports.length;
-    context.checkMemory(heldReports * REPORT_BYTES);
-  }
-  let endMs = startMs - 1;
-  for (const backMs of [...SEARCHES_MS, reachMs]) {
-    const span = { startMs: startMs - backMs, endMs };
-    const hostIds = [...open.values()]
-      .filter((host) => newestMsOf(host) >= span.startMs)
-      .map((host) => host.hostId);
-    endMs = span.startMs - 1;
-    if (hostIds.length === 0) continue;
-    for await (const earlier of readHosts(read, { ...whole, ...span, hostIds, firstInstantMs: span.endMs })) {
-      const host = open.get(earlier.hostId);
-      if (host === undefined || earlier.reports.length === 0) continue;
-      open.delete(host.hostId);
-      yield { ...host, reports: [...earlier.reports, ...host.reports] };
+  const regexes = new RegexMatchers(context, request.matchers);
+  const filter = new SeriesFilter(regexes.plain);
+  const pasts = await read.readPasts('all');
+  const neededFromMs = request.firstInstantMs ?? request.startMs;
+  const found: UpSeries[] = [];
+  let unreadUntilMs = -Infinity;
+  const placed = pasts.map((past) => ({ past, partition: context.partitionOf(past.hostId) }));
+  placed.sort((a, b) => a.partition - b.partition || compareCodeUnits(a.past.hostId, b.past.hostId));
+  for (const { past } of placed) {
+    const { hostId, isDormant, unreadBeforeMs = -Infinity } = past;
+    unreadUntilMs = Math.max(unreadUntilMs, unreadBeforeMs);
+    for (const [target, all] of findStretches(past, request, context.nowMs())) {
+      const labels = upLabels.getOrInsertComputed(target, () => markReused(seriesLabels(target, UP_KEY)));
+      const stretches = isDormant && context.isRule ? all.filter(({ value }) => value !== 0) : all;
+      if (filter.matches(labels)) found.push({ hostId, labels, stretches });
     }
   }
-  for (const host of open.values()) yield withEarlyArrival(host);
-}
-
-/** A host that has reported only from the future is down after the arrival of its last report. */
-function withEarlyArrival(host: UpHost): UpHost {
-  const { arrivedMs = Infinity, intervalMs, latestUp = Number.NaN } = host.latest;
-  if (host.reports.length > 0 || arrivedMs === Infinity || !Number.isNaN(latestUp)) return host;
-  return { ...host, reports: [{ timeMs: arrivedMs, intervalMs, reported: Number.NaN }] };
-}
-
-/** Of a host's reports up to `firstInstantMs`, only the newest is returned. */
-async function* readHosts(read: SourceRead<SeriesRequest>, request: SeriesRequest): AsyncGenerator<UpHost> {
-  /** A batch with the times of a host's reports. Its reported `up` may be in the next batch. */
-  let open: Batch | undefined;
-  for await (const batches of read.selectWrapped(request)) {
-    for (const batch of batches) {
-      if (open?.host.hostId === batch.host.hostId) {
-        open = createBatch({ ...open, unit: 's' }, [open, batch].flatMap(seriesInSeconds));
-        continue;
-      }
-      if (open !== undefined) yield toUpHost(open, request);
-      open = batch;
-    }
-  }
-  if (open !== undefined) yield toUpHost(open, request);
-}
-
-function toUpHost({ host, series, unit }: Batch, { firstInstantMs = 0 }: SeriesRequest): UpHost {
-  const { labels, timestamps, values: intervals } = series[0] as KeyedSeries;
-  const latest = host.latest as NonNullable<BatchHost['latest']>;
-  const ups = alignValues(series[1], timestamps);
-  const timesMs = unit === 'ms' ? timestamps : roundToMs(timestamps);
-  const reports: UpReport[] = [];
-  for (let row = Math.max(0, firstAbove(timesMs, firstInstantMs) - 1); row < timesMs.length; row++) {
-    const reported = ups[row] as number;
-    reports.push({
-      timeMs: timesMs[row] as number,
-      intervalMs: intervals[row] || latest.intervalMs,
-      reported: Number.isFinite(reported) ? reported : Number.NaN,
-    });
-  }
-  return { hostId: host.hostId, latest, labels, reports };
-}
-
-function newestMsOf({ latest }: UpHost): number {
-  return Math.round(latest.newest * 1_000);
+  if (neededFromMs < unreadUntilMs)
+    context.addGaps([{ what: 'history', to: unreadUntilMs / 1_000, why: UNREAD, cause: 'behind' }]);
+  return regexes.filter(found, ({ labels }) => labels);
 }

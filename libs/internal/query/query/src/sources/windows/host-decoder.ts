@@ -67,7 +67,7 @@ export class HostDecoder {
     const table = this.#table;
     const { unit, content } = this.#scan;
     const { hostId, labels: hostLabels } = this.host;
-    const head = { host: { hostId, latest: this.host }, origin: 'reported', unit } as const;
+    const head = { host: { hostId }, origin: 'reported', unit } as const;
     const target = targetLabels(hostId, hostLabels);
     const order = table.order();
     const times = table.valuesOf(table.times, order);

@@ -6,7 +6,6 @@ import { INSTANCE, parseStoredKey, seriesLabels, targetLabels } from '../../mode
 import { labelsOfKey } from '../../model/key-labels.ts';
 import { intersectionOf, reportHostsOf, type HostIds } from '../../model/selector-hosts.ts';
 import { SeriesFilter } from '../../model/series-filter.ts';
-import { UP, UP_KEY, upReachMs } from '../../model/up.ts';
 import type { ImportedPart } from '../../port/imported-part.ts';
 import { toScanSources, type ScannedHost, type ScanRequest } from '../../port/scan-batch.ts';
 import { isListingFull } from '../listings.ts';
@@ -21,13 +20,14 @@ const LABEL_SETS_PER_STEP = 256;
 type Content = 'schemas' | 'latest';
 
 export class LabelScan {
-  readonly #keys = new Map<string, SeriesKey>([[UP, UP_KEY]]);
+  readonly #keys = new Map<string, SeriesKey>();
   readonly #regexes: RegexMatchers;
   readonly #filter: SeriesFilter;
   readonly #range: TimeRange;
   /** By the label names of a host: the keys that were added. */
   readonly #addedKeys = new Map<string, Set<SeriesKey>>();
   readonly #reportingHosts = new Set<string>();
+  readonly #excepted: ReadonlySet<string>;
 
   constructor(
     private readonly context: SourceContext,
@@ -35,6 +35,7 @@ export class LabelScan {
     private readonly listing: Listing,
   ) {
     const { matchers, startMs, endMs, isActiveOnly = false } = request;
+    this.#excepted = new Set(request.exceptReportsOf);
     this.#regexes = new RegexMatchers(context, matchers);
     this.#filter = new SeriesFilter(this.#regexes.plain);
     this.#range = isActiveOnly
@@ -103,12 +104,10 @@ export class LabelScan {
 
   /** @param keyLists the keys of each schema that the host used. */
   async #addReported(host: ScannedHost, keyLists: readonly (readonly SeriesKey[])[]): Promise<void> {
-    const { hostId, newest, intervalMs } = host;
-    const { start, end } = this.#range;
+    const { hostId } = host;
+    if (this.#excepted.has(hostId)) return;
     this.#reportingHosts.add(hostId);
     const candidates = new Set(keyLists.flat());
-    const isUp = keyLists.length > 0 || (newest < end && newest + upReachMs(intervalMs) / 1_000 > start);
-    if (isUp && this.#filter.matchesName(UP)) candidates.add(UP_KEY);
     const target = targetLabels(hostId, host.labels);
     // The scan has applied the matchers of the name and of the host's labels.
     const isDecided = this.#regexes.plain.every(({ name }) => name === METRIC_NAME || name in target);

@@ -3,10 +3,10 @@
  * at a peer, and so covers every slice.
  */
 import type { Matcher } from '@ringwatch/promql';
+import { guessPast, isNeeded } from '../../model/past.ts';
 import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { unionOf } from '../../model/selector-hosts.ts';
-import { SeriesFilter } from '../../model/series-filter.ts';
-import { toScanSources } from '../../port/scan-batch.ts';
+import { toScanSources, type ScanRequest } from '../../port/scan-batch.ts';
 import { countSeriesIn, createBatch, type Batch } from '../batch.ts';
 import { collectValues } from '../listings.ts';
 import {
@@ -36,6 +36,21 @@ export const WINDOW_SOURCE: Source = {
     return [];
   },
 
+  async pasts({ context, request, slices }, found) {
+    const { scope, startMs, endMs, needs } = request;
+    const pasts = { startMs, endMs, needs };
+    for (const { hostIds, partitions } of slices) {
+      const scan: ScanRequest = { start: 0, end: 0, content: 'latest', matchers: [], scope, hostIds, pasts };
+      for await (const { hosts } of context.read('scan', scan, hostIds, partitions))
+        found.push(
+          ...hosts
+            .map((host) => host.past ?? guessPast(host, context.nowMs()))
+            .filter((one) => isNeeded(one, pasts)),
+        );
+    }
+    return [];
+  },
+
   hosts: (context, request) => context.read('cohorts', request, request.hostIds),
 
   revisions: (context, request) =>
@@ -48,7 +63,6 @@ async function* scanSlice(
   matchers: readonly Matcher[],
   regexes: RegexMatchers,
 ): BatchStream {
-  const upFilter = request.reportTimes === 'up' ? new SeriesFilter(regexes.plain) : undefined;
   const hasRegexes = regexes.names.length > 0;
   const scan = { ...toScan(request, slice, matchers), wants: feedback.wants };
   // The merge copies the series that continue in the head. Only the blocks' own source can rule out an
@@ -59,7 +73,6 @@ async function* scanSlice(
     const { hostId, skipsReports = false } = scanned.host;
     // A host without reports in this slice may have some in the blocks.
     const batch = skipsReports && slice.skipsBlocks ? { ...scanned, host: { hostId } } : scanned;
-    if (upFilter !== undefined && !batch.series.some(({ labels }) => upFilter.matches(labels))) continue;
     const matching = hasRegexes ? await applyRegexes(batch, regexes) : batch;
     const isCondensed = condenserOf !== undefined && matching instanceof TableBatch;
     yield [isCondensed ? matching.condense(condenserOf) : matching];
@@ -67,7 +80,7 @@ async function* scanSlice(
 }
 
 function toScan(request: SeriesRequest, slice: Slice, matchers: readonly Matcher[]): ColumnScan {
-  const { scope, rollups, metrics, reportedUp, exactRange, reportTimes, ignoresExpiry = false } = request;
+  const { scope, rollups, metrics, exactRange, reportTimes, ignoresExpiry = false } = request;
   return {
     ...rangeOfSlice(request, slice),
     partitions: slice.partitions,
@@ -81,7 +94,7 @@ function toScan(request: SeriesRequest, slice: Slice, matchers: readonly Matcher
     matchers,
     scope,
     rollups,
-    keys: { metrics, reportedUp },
+    keys: { metrics },
     ignoresExpiry,
   };
 }

@@ -71,5 +71,5 @@ test('up is not 0 after the present', async () => {
   await bench.submit(reportOf('web', Math.floor(bench.now), { load1: 1 }));
   const range = { startMs: Math.ceil(bench.now) * 1_000, endMs: (bench.now + 3_600) * 1_000, stepMs: 60_000 };
   const { data } = await request({ kind: 'query_range', expression: 'up', ...range });
-  expect(data.result[0].values.map(([, value]: string[]) => value)).toEqual(['1', '1', '1', '1', '1']);
+  expect(new Set(data.result[0].values.map(([, value]: string[]) => value))).toEqual(new Set(['1']));
 });
