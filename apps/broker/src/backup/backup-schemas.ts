@@ -47,6 +47,7 @@ export const backupAnswer = z.strictObject({
   }),
   hasImportedRollups: z.boolean().meta({ description: 'True if imported series have rollups' }),
   refillsReports: z.boolean().meta({ description: 'True if a restore may add values to stored reports' }),
+  keepsPasts: z.boolean().meta({ description: 'True if all brokers have the routes for the pasts of hosts' }),
   servesBlocks: z
     .boolean()
     .meta({ description: 'True if this broker has the routes for blocks and silences' }),

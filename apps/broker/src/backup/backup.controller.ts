@@ -1,5 +1,5 @@
 import { Body, Controller, Inject, Query } from '@nestjs/common';
-import { ClusterRollups, partOf, ReplicaSet } from '@ringwatch/cluster-node';
+import { ClusterRollups, partOf, PastBackup, ReplicaSet } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING, rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics';
 import { Route } from '@ringwatch/service/nest';
@@ -32,6 +32,7 @@ export class BackupController {
     @Inject(ClusterRollups) private readonly rollups: ClusterRollups,
     @Inject(SettingsHolder) private readonly settings: SettingsHolder,
     @Inject(RestoreMode) private readonly restoreMode: RestoreMode,
+    @Inject(PastBackup) private readonly pasts: Pick<PastBackup, 'isSupported'>,
     @Inject(CONFIG_SYNC_FINDER) private readonly findConfigSync: ConfigSyncFinder,
   ) {}
 
@@ -54,6 +55,7 @@ export class BackupController {
       servesBlocks: true,
       refillsReports: true,
       hasImportedRollups: true,
+      keepsPasts: this.pasts.isSupported,
     };
   }
 
@@ -122,7 +124,7 @@ export class BackupController {
     post: 'settle',
     right: 'operate',
     id: 'settleHistory',
-    summary: "Flushes this broker's log to the embedded store, and rolls up the expired rows",
+    summary: "Flushes this broker's log, rolls up the expired rows, and reads the pasts of hosts",
   })
   settleHistory(): Promise<void> {
     return this.restoreMode.settle();

@@ -6,6 +6,7 @@ import {
   BlockUploads,
   ClusterRollups,
   FormerStorage,
+  PastBackup,
   ReportRefills,
   Snapshots,
   type ClockGuard,
@@ -21,6 +22,7 @@ import { BlocksController } from './blocks.controller.ts';
 import { BucketsController } from './buckets.controller.ts';
 import { FormerStorageController } from './former-storage.controller.ts';
 import type { BackupServices } from './open-backup.ts';
+import { PastsController } from './pasts.controller.ts';
 import { RefillsController } from './refills.controller.ts';
 import { RestoreMode } from './restore-mode.ts';
 import { SchedulesController } from './schedules.controller.ts';
@@ -56,6 +58,7 @@ export class BackupModule {
         BlocksController,
         BucketsController,
         FormerStorageController,
+        PastsController,
         RefillsController,
         SchedulesController,
         SilencesController,
@@ -66,6 +69,7 @@ export class BackupModule {
         { provide: BlockExport, useValue: parts.blockExport },
         { provide: BlockRestore, useValue: parts.blockRestore },
         { provide: FormerStorage, useValue: parts.formerStorage },
+        { provide: PastBackup, useValue: parts.pasts },
         { provide: ReportRefills, useValue: parts.refills },
         { provide: RetentionHistory, useValue: parts.retention },
         { provide: BlockUploads, useValue: uploads },

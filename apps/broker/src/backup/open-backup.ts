@@ -5,6 +5,7 @@ import {
   BlockUploads,
   ClusterRollups,
   FormerStorage,
+  PastBackup,
   peerSources,
   ReportRefills,
   settleRestore,
@@ -23,8 +24,9 @@ export interface BackupServices {
   readonly blockRestore: BlockRestore;
   readonly formerStorage: FormerStorage;
   readonly refills: ReportRefills;
+  readonly pasts: PastBackup;
   readonly uploads: BlockUploads;
-  /** Makes the queries of restored history complete. Redis needs no such step. */
+  /** Makes the queries of restored history complete. */
   readonly settleRestore: () => Promise<void>;
 }
 
@@ -91,7 +93,11 @@ export async function openBackup(
     }),
     formerStorage: new FormerStorage({ partitions }),
     refills: new ReportRefills({ partitions, readIndex, control, settings, dropRules }),
+    pasts: new PastBackup({ partitions, readIndex, control }),
     uploads,
-    settleRestore: async () => opened.sealed && settleRestore(partitions, opened.sealed),
+    settleRestore: async () => {
+      if (opened.sealed !== undefined) await settleRestore(partitions, opened.sealed);
+      await opened.pasts.readAll();
+    },
   };
 }

@@ -18,6 +18,8 @@ export interface BrokerResponses {
     readonly hasImportedRollups: boolean;
     /** True if a restore may add values to stored reports */
     readonly refillsReports: boolean;
+    /** True if all brokers have the routes for the pasts of hosts */
+    readonly keepsPasts: boolean;
     /** True if this broker has the routes for blocks and silences */
     readonly servesBlocks: boolean;
     /** The likely `host:port` of config-sync */
@@ -100,6 +102,39 @@ export interface BrokerResponses {
   readonly detachStorage: {
     readonly isLeader: boolean;
     readonly clusters: ReadonlyArray<string>;
+  };
+  readonly listPasts: {
+    readonly pasts: ReadonlyArray<{
+      readonly hostId: string;
+      readonly periods: ReadonlyArray<{
+        /** Unix milliseconds */
+        readonly fromMs: number;
+        /** Unix milliseconds */
+        readonly untilMs: number;
+        readonly labels: {
+          readonly [key: string]: string;
+        };
+      }>;
+      readonly runs: ReadonlyArray<{
+        /** Unix milliseconds */
+        readonly firstMs: number;
+        /** Unix milliseconds */
+        readonly lastMs: number;
+        readonly intervalMs: number;
+        readonly source: "stated" | "learned" | "assumed" | "estimated";
+        readonly hasUp: boolean;
+      }>;
+      readonly endsMs: ReadonlyArray<number>;
+      readonly retirement?: {
+        readonly by: string;
+        /** Unix milliseconds */
+        readonly atMs: number;
+        /** Unix milliseconds */
+        readonly untilMs: number;
+      };
+    }>;
+    /** `after` of the next page; absent on the last page */
+    readonly next?: string;
   };
   readonly prepareRestore: {
     readonly isLeader: boolean;

@@ -4,6 +4,7 @@ export { framesOf } from './history/history-rpc.ts';
 export { BlockExport } from './backup/block-export.ts';
 export { BlockRestore } from './backup/block-restore.ts';
 export { BlockUploads } from './backup/block-uploads.ts';
+export { PastBackup } from './backup/past-backup.ts';
 export { ReportRefills } from './backup/report-refills.ts';
 export { settleRestore } from './backup/settle-restore.ts';
 export { bootstrapMembers, groupIdOf, initialPartitions } from './hosting/initial-replicas.ts';

@@ -30,6 +30,8 @@ export const SINCE_VERSION = {
   ownership: 12,
   /** The control state has the gaps of a move to Redis. */
   movedGaps: 12,
+  /** A partition's log may have the entry `past`. */
+  pasts: 12,
 } as const;
 
 interface VersionState {

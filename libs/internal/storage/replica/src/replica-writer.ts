@@ -1,7 +1,13 @@
 /** The writes of a partition. Only its leader accepts them, and none of them waits for a target. */
 import { Fault } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
-import type { CatalogueEntry, DeleteSeries, PartitionState, RetireHost } from '@ringwatch/partition';
+import type {
+  CatalogueEntry,
+  DeleteSeries,
+  PartitionState,
+  RestoredPast,
+  RetireHost,
+} from '@ringwatch/partition';
 import { checkRetirement } from './check-retirement.ts';
 import { checkDeletion } from './deletion/deletion-checks.ts';
 import { admit, admitSamples, logFull, paced } from './log/admission.ts';
@@ -87,6 +93,12 @@ export class ReplicaWriter {
     const { seriesDeletions, firstIndex } = this.state;
     checkDeletion(seriesDeletions, deletion, Math.min(firstIndex, this.targets.deletedIndex + 1));
     return leader.propose('delete-series', deletion);
+  }
+
+  async restorePast(past: RestoredPast): Promise<void> {
+    const { leader } = this.leadership;
+    if (leader === undefined) throw this.leadership.refusal;
+    await leader.propose('past', past);
   }
 
   /** Resolves when the log has the routes in force, which the next maintenance would otherwise log. */

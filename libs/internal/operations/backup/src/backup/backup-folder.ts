@@ -31,6 +31,7 @@ export interface Backup {
     readonly sampleRollups?: readonly PartFile[];
     readonly metadata?: readonly PartFile[];
     readonly silences?: readonly PartFile[];
+    readonly pasts?: readonly PartFile[];
     readonly retirements?: readonly PartFile[];
     /** The server's files, encrypted for {@link Backup.recipient}. */
     readonly secrets?: readonly PartFile[];
@@ -42,7 +43,7 @@ export interface Backup {
 }
 
 /**
- * A reader skips an unknown part silently, so a backup has the version of its newest part. Silences,
+ * A reader skips an unknown part silently, so a backup has the version of its newest part. Silences, pasts,
  * retirements and the server's files do not count, because the data can be restored without them.
  */
 export const BACKUP_VERSIONS = { withoutSamples: 2, withSamples: 3, withSampleRollups: 4 };

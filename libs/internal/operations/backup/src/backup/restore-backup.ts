@@ -1,7 +1,8 @@
 /**
  * `ringwatch store restore`. Silences go first, so that no restored rule notifies of a silenced alert. The
  * configuration follows, since it sets retention and routes; then rollups, blocks, reports, samples, their
- * rollups, metadata and retirements. Every step is idempotent, so an interrupted restore can be repeated.
+ * rollups, retirements, the pasts of hosts, and metadata. Every step is idempotent, so an
+ * interrupted restore can be repeated.
  */
 import type { PlainReport } from '@ringwatch/metrics';
 import {
@@ -27,6 +28,7 @@ import {
 import { warnOfEarlierDeletion } from './earlier-deletions.ts';
 import { restoreMetadata } from './metadata-copy.ts';
 import { readPart, readWholePart, type PartStore } from './part-files.ts';
+import { restorePasts } from './past-copy.ts';
 import { openRefillTarget } from './refill-target.ts';
 import { ReportRefill } from './report-refill.ts';
 import { admitFutureRows } from './future-rows.ts';
@@ -110,7 +112,9 @@ export async function restoreParts(
   const restoring =
     system instanceof Failure
       ? restoreWithinLimits(store, backup, system, refilling)
-      : withRetirements(broker, source, () => restoreAll(broker, system, source, refilling));
+      : withRetirements(broker, source, (retire) =>
+          restoreAll(broker, system, source, { ...refilling, retire }),
+        );
   const restored = await restoring.finally(target.close);
   const warnings = [
     ...refill.warnings,
@@ -129,7 +133,7 @@ async function restoreAll(
   broker: BrokerApi,
   system: SystemDescription,
   source: RestoreSource,
-  options: RestoreOptions & { readonly refill: ReportRefill },
+  options: RestoreOptions & { readonly refill: ReportRefill; readonly retire: () => Promise<unknown> },
 ): Promise<Restored> {
   const { backup, store } = source;
   const silences = await restoreSilences(broker, await readWholePart(store, backup.parts?.silences));
@@ -166,6 +170,17 @@ async function restoreAll(
     const rollupFiles = backup.parts?.sampleRollups;
     const rollupHosts = await restoreSampleRollups(readPart(store, rollupFiles), session, anchors, options);
     if (sealed !== undefined || adopt) await session.adoptBlocks();
+    const pasts = backup.parts?.pasts;
+    if (pasts !== undefined && !system.keepsPasts)
+      session.gaps.add(
+        'the past labels and outages of hosts need cluster version 12; upgrade, and restore again',
+      );
+    else if (system.keepsPasts && (pasts ?? backup.parts?.retirements) !== undefined) {
+      await options.retire();
+      await restorePasts(broker, store, backup.parts);
+      // The buckets may have later reports than the backup, which the pasts lack.
+      if (adopt) await session.adoptBlocks();
+    }
     await restoreMetadata(broker, await readWholePart(store, backup.parts?.metadata));
     const { expired, cutShort } = replay;
     const note = retentionNote(cutShort, 'report');

@@ -9,14 +9,14 @@ import { restoreRetirements, type BackupRetirement } from './retirement-copy.ts'
 const PASS_EVERY_MS = 30_000;
 const DEADLINE_MS = 60_000;
 
-/** Runs `restore`, and adds the number of retirements and their gaps to its result. */
+/** Adds the retirements and their gaps to the result of `restore`, which may start a pass itself. */
 export async function withRetirements<Result extends { readonly lacks: readonly string[] }>(
   broker: BrokerApi,
   { backup, store }: { readonly backup: Backup; readonly store: PartStore },
-  restore: () => Promise<Result>,
+  restore: (retire: () => Promise<unknown>) => Promise<Result>,
 ): Promise<Result & { readonly retirements?: number }> {
   const retirements = await readWholePart<BackupRetirement>(store, backup.parts?.retirements);
-  if (retirements.length === 0) return restore();
+  if (retirements.length === 0) return restore(async () => undefined);
   const link = await broker.link();
   const queries = new BrokerQueries({ ...link, deadlineMs: DEADLINE_MS, triesAllBrokers: true });
   let pass: Promise<unknown> | undefined;
@@ -24,7 +24,9 @@ export async function withRetirements<Result extends { readonly lacks: readonly 
     pass ??= restoreRetirements(queries, retirements).finally(() => (pass = undefined));
   }, PASS_EVERY_MS);
   try {
-    const restored = await restore().finally(() => clearInterval(timer));
+    const restored = await restore(() => restoreRetirements(queries, retirements)).finally(() =>
+      clearInterval(timer),
+    );
     await pass;
     const { count, gaps } = await restoreRetirements(queries, retirements);
     return { ...restored, retirements: count, lacks: [...restored.lacks, ...gaps] };

@@ -28,6 +28,7 @@ import { BACKUP_VERSIONS, createBackupFolder, partsIn, writeIndex, type Backup }
 import { readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
 import { readMetadata } from './metadata-copy.ts';
 import { writePart, type PartFile, type PartStore } from './part-files.ts';
+import { readPasts } from './past-copy.ts';
 import { readRetirements } from './retirement-copy.ts';
 import { RollupReader } from './rollup-reader.ts';
 
@@ -88,6 +89,7 @@ export async function writeParts(
     const silences = await writePart(store, 'silences', source.silences(system));
     const secrets = await source.writeServer(store);
     const retirements = await writePart(store, 'retirements', source.retirements());
+    const pasts = await writePart(store, 'pasts', source.pasts(system));
     const hostFiles = await writePart(store, 'hosts', source.hosts());
     const stored = new StoredReports(queries, select('reported'), log);
     const reportFiles = await writePart(store, 'reports', linesOf(stored.pages()));
@@ -131,6 +133,7 @@ export async function writeParts(
         ...(hasSampleRollups && { sampleRollups }),
         ...(system !== undefined && { silences }),
         ...(retirements.length > 0 && { retirements }),
+        ...(pasts.length > 0 && { pasts }),
         ...(secrets.length > 0 && { secrets }),
       },
       recipient: options.server?.recipient,
@@ -222,6 +225,17 @@ class BackupSource {
   retirements(): AsyncGenerator<string[]> {
     const isWanted = compileGlob(this.#options.hosts);
     return readRetirements(this.#queries, isWanted, (cause) => this.#addGap(`some hosts: ${cause}`));
+  }
+
+  async *pasts(system: SystemDescription | undefined): AsyncGenerator<string[]> {
+    if (system?.keepsPasts !== true) return;
+    const onGap = (error: unknown): void =>
+      this.#addFailure('the past labels and outages of some hosts', error);
+    try {
+      yield* readPasts(this.#broker, compileGlob(this.#options.hosts), onGap);
+    } catch (error) {
+      onGap(error);
+    }
   }
 
   /** The latest report of each host, with the host's current labels and interval. */

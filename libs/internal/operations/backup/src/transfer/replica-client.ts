@@ -84,6 +84,17 @@ export class ReplicaClient {
     return (await this.#request('POST', 'refills', block)) as BrokerResponses['refillReports'];
   }
 
+  async listPasts(after: string): Promise<BrokerResponses['listPasts']> {
+    return (await this.#request(
+      'GET',
+      `pasts?after=${encodeURIComponent(after)}`,
+    )) as BrokerResponses['listPasts'];
+  }
+
+  async restorePast(past: BrokerResponses['listPasts']['pasts'][number]): Promise<void> {
+    await this.#request('POST', 'pasts', past);
+  }
+
   async adopt(): Promise<BrokerResponses['adoptBlocks']> {
     return (await this.#request('POST', 'adopt')) as BrokerResponses['adoptBlocks'];
   }
@@ -186,8 +197,5 @@ export async function onLeader<T>(
       problems.push(`${replica.name}: ${error.message}`);
     }
   }
-  throw new Failure(
-    `cannot restore history of partition ${partition}: ${problems.join('; ')}`,
-    EXIT.unavailable,
-  );
+  throw new Failure(`cannot reach partition ${partition}: ${problems.join('; ')}`, EXIT.unavailable);
 }

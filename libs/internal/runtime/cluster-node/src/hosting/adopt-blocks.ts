@@ -42,6 +42,7 @@ export async function adoptBlocks(
       await adoption.addReportingHosts(raw.toReversed());
       for (const block of oldestFirst) await adoption.addImportingHosts(block);
     }
+    for (const block of oldestFirst) await adoption.markPastsUnread(block);
     await replica.backfill.adopted(await adoption.findReportedHours(raw));
   } finally {
     release();
@@ -103,6 +104,18 @@ class Adoption {
     if (hosts.length === 0) return;
     const [refusal] = (await replica.writer.submitSamples({ hosts, metadata: [] })).refusals;
     if (refusal !== undefined) throw refusal.fault;
+  }
+
+  /** See `PastReader`. */
+  async markPastsUnread(block: LiveBlock): Promise<void> {
+    const { state } = this.replica;
+    for (const hostId of (await this.history.reader.hosts(block)).reported.keys()) {
+      const host = state.hosts.get(hostId);
+      if (host?.latestSchema === undefined) continue;
+      state.beforeChange?.(host);
+      host.past.stored = 'has';
+    }
+    await this.#pause();
   }
 
   /** Returns the starts of the hours that may have reports, in Unix seconds. */

@@ -1,6 +1,7 @@
 /** Makes reads linearizable: the local replicas first apply their logs up to Raft's read index. */
 import type { Missing } from '@ringwatch/replica';
 import type { HostFinder } from './host-finder.ts';
+import type { PastReader } from './past-reader.ts';
 import type { ReplicaSet } from './replica-set.ts';
 
 export class ReadIndex {
@@ -9,6 +10,7 @@ export class ReadIndex {
     private readonly partitions: Pick<ReplicaSet, 'local' | 'serves'>,
     private readonly clusterGap: () => Missing | undefined,
     private readonly finder: Pick<HostFinder, 'isPending' | 'awaitSearch'>,
+    private readonly pasts: Pick<PastReader, 'isPending' | 'awaitFirstPass'>,
   ) {}
 
   /**
@@ -30,12 +32,16 @@ export class ReadIndex {
     const searchGap = await this.finder.awaitSearch(wanted.map(([open]) => open));
     const behind = await Promise.all(asked.map((hosted) => hosted.catchUp()));
     await Promise.all(asked.map(({ replica }) => replica.reader.awaitStores()));
+    if (this.pasts.isPending)
+      await Promise.all(
+        wanted.flatMap(([open], i) => (behind[i] === undefined ? this.pasts.awaitFirstPass(open) : [])),
+      );
     return [...behind, gap, searchGap].filter((missing) => missing !== undefined);
   }
 
   /** True if this broker has applied every acknowledged entry of its replicas, without any wait. */
   areCurrent(): boolean {
     for (const { isCurrent } of this.partitions.local.values()) if (!isCurrent) return false;
-    return this.clusterGap() === undefined && !this.finder.isPending;
+    return this.clusterGap() === undefined && !this.finder.isPending && !this.pasts.isPending;
   }
 }

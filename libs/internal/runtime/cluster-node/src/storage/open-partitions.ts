@@ -16,6 +16,7 @@ import { HistoryMover } from '../history/history-mover.ts';
 import { historyCallOver } from '../history/history-rpc.ts';
 import { findCopyGapEnd } from '../hosting/copy-gaps.ts';
 import type { HostFinder } from '../hosting/host-finder.ts';
+import { PastReader } from '../hosting/past-reader.ts';
 import type { LogSpace } from '../hosting/log-space.ts';
 import type { MemoryPlan } from '../hosting/memory-plan.ts';
 import { PartitionHost } from '../hosting/partition-host.ts';
@@ -67,6 +68,7 @@ export interface OpenedPartitions {
   /** Undefined without Redis. */
   readonly clusters: StorageClusters | undefined;
   readonly finder: Pick<HostFinder, 'listSilent'>;
+  readonly pasts: Pick<PastReader, 'readAll'>;
   readonly corruption: CorruptionLog;
   readonly losses: ClusterLosses;
   readonly memory: MemoryPlan;
@@ -195,6 +197,8 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       },
       options,
     );
+    const isReady = (): boolean => clusterGap() === undefined && !finder.isPending;
+    const pasts = new PastReader({ partitions, isReady, clock, logger: options.logger });
     poller.start();
     const close = async (): Promise<void> => {
       links.stop();
@@ -204,7 +208,7 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       await Promise.all([reconciliation.stop(), history.stop(), shared.stop(), applier.stop()]);
       poller.stop();
       await migration?.stop();
-      await finder.stop();
+      await Promise.all([finder.stop(), pasts.stop()]);
       peers.close();
       channels.close();
       await host.close(config.drainMs);
@@ -213,13 +217,14 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
     return {
       host,
       partitions,
-      readIndex: new ReadIndex(partitions, clusterGap, finder),
+      readIndex: new ReadIndex(partitions, clusterGap, finder, pasts),
       logSpace,
       routing,
       control,
       reconciliation,
       storeSwitch,
       finder,
+      pasts,
       get store() {
         return current().store;
       },
