@@ -10,7 +10,7 @@ type Counts = Record<string, number>;
 
 export class QueryProfile {
   readonly #startedMs: number;
-  readonly #reads: Partial<Record<ReadKind, { count: number; waitMs: number }>> = {};
+  readonly #reads: Record<string, { count: number; waitMs: number }> = {};
   readonly #tiers = {
     headSamples: 0,
     logReports: 0,
@@ -50,8 +50,9 @@ export class QueryProfile {
   async *watch<K extends ReadKind>(
     kind: K,
     batches: AsyncIterable<Reads[K]['batch']>,
+    name: string = kind,
   ): AsyncGenerator<Reads[K]['batch']> {
-    const read = (this.#reads[kind] ??= { count: 0, waitMs: 0 });
+    const read = (this.#reads[name] ??= { count: 0, waitMs: 0 });
     const wait = (change: 1 | -1): void => {
       const signedMs = -change * this.clock.monotonicMs();
       read.waitMs += signedMs;

@@ -165,7 +165,7 @@ export class SourceContext {
     );
     const context = { signal: this.signal, work: () => ticket.work };
     const batches = reader.read({ kind, partitions, request }, context);
-    return this.profile?.watch(kind, batches) ?? batches;
+    return this.profile?.watch(kind, batches, 'pasts' in request ? 'pasts' : kind) ?? batches;
   }
 
   /**

@@ -191,7 +191,7 @@ test('the query thread reads the blocks itself, and reports a corrupt block as a
     explain: true,
   };
   const { explanation } = await ask(thread, request);
-  expect(Object.keys(explanation.reads)).toEqual(['blocks']);
+  expect(Object.keys(explanation.reads)).toEqual(['pasts', 'blocks']);
   expect(explanation.tiers.blockBytes).toBeGreaterThan(0);
   const { folder } = (bench.history as EmbeddedStore).parts.database;
   for (const { name } of history.rawBlocks) truncateSync(join(folder, 'blocks', name));

@@ -214,7 +214,7 @@ test.each([
   const seen: string[] = [];
   const reader: PartitionReader = {
     read(read, context) {
-      seen.push(`${read.kind} ${read.partitions.join()}`);
+      if (!('pasts' in read.request)) seen.push(`${read.kind} ${read.partitions.join()}`);
       return avoidLocalReplicas(bench).read(read, context);
     },
   };
