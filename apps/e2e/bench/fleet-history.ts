@@ -12,8 +12,8 @@
  * 4. A row sends the requests of a page as a browser does, past the result caches. The servers take turns,
  *    and a figure is the median of three rounds. It has the CPU of the broker, the gateway and Redis,
  *    including their idle CPU. A ratio is ringwatch's figure over that of the server in `against`.
- * 5. The baseline gets the requests of the pages of release 0.4.0. The peers get the PromQL rows, and
- *    VictoriaMetrics the fleet page in both forms.
+ * 5. The baseline gets the requests of its own pages. The peers get the PromQL rows, and VictoriaMetrics also
+ *    the fleet page of release 0.4.0.
  * 6. The row `rule` times the evaluations of a five-minute CPU rate of all hosts: alone, and while the four
  *    queries of the fleet page of 0.4.0 are repeated over six hours.
  * 7. The run fails if a server lacks a report, or if a response is an error, partial or empty.
@@ -57,16 +57,16 @@ import { openVictoria } from './fleet-history/victoria.ts';
 
 interface Row {
   readonly name: string;
-  readonly create: (view: pages.View) => Page;
+  readonly create: (view: pages.View, checkout: string) => Page | Promise<Page>;
   /** The page of release 0.4.0, if it differs. */
-  readonly createFormer?: (view: pages.View, checkout: string) => Page | Promise<Page>;
+  readonly createFormer?: (view: pages.View) => Page;
   readonly isPromql: boolean;
 }
 
 const ROWS: readonly Row[] = [
   { name: 'fleet page', create: pages.fleetPage, createFormer: former.formerFleetPage, isPromql: true },
-  { name: 'Top page', create: pages.topPage, createFormer: former.formerTopPage, isPromql: false },
-  { name: 'host page', create: pages.hostPage, createFormer: former.formerHostPage, isPromql: false },
+  { name: 'Top page', create: pages.topPage, isPromql: false },
+  { name: 'host page', create: pages.hostPage, isPromql: false },
   { name: 'CPU by mode', create: pages.cpuByMode, isPromql: true },
   { name: 'Grafana panel', create: pages.grafanaPanel, isPromql: true },
 ];
@@ -163,17 +163,20 @@ async function startServers(): Promise<void> {
 }
 
 async function listContenders(row: Row, view: pages.View): Promise<Contender[]> {
-  const page = row.create(view);
-  const createFormer = async (): Promise<Page> => (await row.createFormer?.(view, baseline ?? ROOT)) ?? page;
+  const page = await row.create(view, ROOT);
   const contenders: Contender[] = [];
   for (const [name, server] of systems)
-    contenders.push({ name, server, page: name === 'baseline' ? await createFormer() : page });
+    contenders.push({
+      name,
+      server,
+      page: name === 'baseline' ? await row.create(view, baseline as string) : page,
+    });
   if (!row.isPromql) return contenders;
   for (const [name, peer] of peers) {
     const server = { ...peer, pids: [peer.pid] };
     contenders.push({ name, server, page });
     if (name === VICTORIA && row.createFormer !== undefined)
-      contenders.push({ name: `${name} with the requests of 0.4.0`, server, page: await createFormer() });
+      contenders.push({ name: `${name} with the requests of 0.4.0`, server, page: row.createFormer(view) });
   }
   return contenders;
 }

@@ -8,14 +8,16 @@
  *    differently, so its results are not checked.
  *
  * usage: npm run bench -- query cpu [hosts, default 200] [--redis | --both-stores] [--brokers N] [--victoria]
+ *   [--baseline CHECKOUT]
  */
+import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { stopAll } from '@ringwatch/testing';
 import { startPrometheus, startRedis, startVictoriaMetrics } from '../../../tools/services/index.mjs';
 import { QuerySystem } from '../src/prometheus/query-system.ts';
 import { required } from '../src/prometheus/reference-programs.ts';
 import { remoteWrite } from '../src/prometheus/remote-write.ts';
-import { turnOffSelfReports } from '../src/system.ts';
+import { ROOT, turnOffSelfReports } from '../src/system.ts';
 import { shiftedClockEnv } from '../src/upgrade/fixture.ts';
 import { STORE_OPTIONS, storesOf, type Store } from './compared-stores.ts';
 import { CpuComparison, type Target } from './cpu-comparison.ts';
@@ -25,7 +27,7 @@ import { importedQueries, nodeSeries } from './imported-workload.ts';
 const WINDOW_SECONDS = 600;
 const HISTORY_WINDOWS = 3;
 
-const options = { ...STORE_OPTIONS, victoria: { type: 'boolean' } } as const;
+const options = { ...STORE_OPTIONS, victoria: { type: 'boolean' }, baseline: { type: 'string' } } as const;
 const { values: flags, positionals } = parseArgs({ allowPositionals: true, options });
 const hosts = Number(positionals[1] ?? 200);
 const brokers = Number(flags.brokers);
@@ -70,7 +72,8 @@ async function loadVictoria(): Promise<Target> {
   return target;
 }
 
-async function loadSystem(store: Store): Promise<Target> {
+async function loadSystem(store: Store, checkout = ROOT): Promise<Target> {
+  process.env['BUNDLES_CHECKOUT'] = checkout;
   const redis = store === 'Redis' ? [await required(startRedis())] : [];
   running.push(...redis);
   Object.assign(process.env, shiftedClockEnv(liveStart * 1_000));
@@ -82,14 +85,21 @@ async function loadSystem(store: Store): Promise<Target> {
   await system.restart();
   const url = await system.api();
   const pids = [...system.pids, ...redis.map(({ pid }) => pid)];
-  return { name: store, writeUrl: system.broker.http, url, pids };
+  return {
+    name: checkout === ROOT ? store : `${store} of the baseline`,
+    writeUrl: system.broker.http,
+    url,
+    pids,
+  };
 }
 
 turnOffSelfReports();
 try {
   const reference = await loadPrometheus();
   const targets = [reference];
-  for (const store of storesOf(flags)) targets.push(await loadSystem(store));
+  const checkouts = flags.baseline === undefined ? [ROOT] : [ROOT, resolve(ROOT, flags.baseline)];
+  for (const store of storesOf(flags))
+    for (const checkout of checkouts) targets.push(await loadSystem(store, checkout));
   const writeUrls = targets.map(({ writeUrl }) => writeUrl);
   await write(writeUrls, liveStart, end, SCRAPE_SECONDS);
   for (const target of targets) {

@@ -6,9 +6,9 @@ import { ensureChromium, ensureStrace } from '../../../tools/services/index.mjs'
 /** The root of the checkout. */
 export const ROOT = dirname(dirname(dirname(dirname(fileURLToPath(import.meta.url)))));
 
-/** The bundled main program of an app. */
+/** The bundled main program of an app. A benchmark names another built checkout in `BUNDLES_CHECKOUT`. */
 export function appMain(app: string): string {
-  return join(ROOT, 'apps', app, 'bundle', 'main.js');
+  return join(process.env['BUNDLES_CHECKOUT'] ?? ROOT, 'apps', app, 'bundle', 'main.js');
 }
 
 /**

@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 
 interface Libraries {
   '@ringwatch/cluster': typeof import('@ringwatch/cluster');
+  '@ringwatch/dashboards': typeof import('@ringwatch/dashboards');
   '@ringwatch/history-blocks': typeof import('@ringwatch/history-blocks');
   '@ringwatch/host-measures': typeof import('@ringwatch/host-measures');
 }

@@ -1,13 +1,11 @@
-/** The requests of the pages of release 0.4.0, which has no library that builds them. */
-import { alignSteps, hostFilters, stepFor } from '@ringwatch/dashboards';
-import { importFrom } from './checkout.ts';
-import { queryRange, queryRanking, type Page } from './client.ts';
+/** The requests of the fleet page of release 0.4.0, which has no library that builds them. */
+import { alignSteps, stepFor } from '@ringwatch/dashboards';
+import { queryRange, type Page } from './client.ts';
 import { GROUP_LABEL } from './history.ts';
-import { hostPage, TOP_HOSTS, type View } from './pages.ts';
+import type { View } from './pages.ts';
 
 const LARGE_HOSTS = 300;
 const INSTANT_STEP_MAX_SECONDS = 15;
-const TOP = { points: 120, intervalSeconds: 30, earlierHosts: 1_000, shiftsPerRange: 15 };
 
 function formatWindow(step: number, intervalSeconds: number): string {
   return `${Math.max(60, step + intervalSeconds, 4 * intervalSeconds)}s`;
@@ -37,30 +35,4 @@ export function formerFleetCharts(view: View): Page[] {
 export function formerFleetPage(view: View): Page {
   const charts = formerFleetCharts(view);
   return (endpoint) => Promise.all(charts.map((chart) => chart(endpoint)));
-}
-
-/** The expressions come from the checkout's own library of measures. */
-export async function formerTopPage(view: View, checkout: string): Promise<Page> {
-  const { measureExpr, MEASURE_BY_ID } = await importFrom(checkout, '@ringwatch/host-measures');
-  const step = stepFor(view.end - view.start, TOP.points);
-  const window = formatWindow(step, TOP.intervalSeconds);
-  const expr = measureExpr(MEASURE_BY_ID.cpu, { window });
-  const ranking = (k: number, shift: number): string => {
-    const range = { k: `${k}`, start: `${view.start - shift}`, end: `${view.end - shift}` };
-    const parameters = { expr, function: 'avg', together: 'max', order: 'top', ...range };
-    return `/api/v1/top?${new URLSearchParams(parameters).toString()}`;
-  };
-  const current = ranking(TOP_HOSTS, 0);
-  const earlier = ranking(TOP.earlierHosts, stepFor(view.end - view.start, TOP.shiftsPerRange));
-  return async (endpoint) => {
-    const [hostIds] = await Promise.all([queryRanking(endpoint, current), queryRanking(endpoint, earlier)]);
-    for (const hosts of hostFilters(hostIds)) {
-      const query = measureExpr(MEASURE_BY_ID.cpu, { window, hosts });
-      await queryRange(endpoint, { query, ...alignSteps(view, step) });
-    }
-  };
-}
-
-export function formerHostPage(view: View): Page {
-  return hostPage(view, false);
 }

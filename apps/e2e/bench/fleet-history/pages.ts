@@ -1,17 +1,7 @@
 /** The requests of the current pages with their default settings, and of two charts. */
-import {
-  alignSteps,
-  historyStep,
-  hostFilters,
-  LARGE_HOSTS,
-  overviewRequest,
-  planOverview,
-  planTop,
-  rankingRequests,
-  stepFor,
-} from '@ringwatch/dashboards';
-import { MEASURE_BY_ID } from '@ringwatch/host-measures';
+import { alignSteps, stepFor } from '@ringwatch/dashboards';
 import { hostIdOf } from '../../src/fleet/host-models.ts';
+import { importFrom } from './checkout.ts';
 import { queryRange, queryRanking, queryReports, type Page } from './client.ts';
 import { GROUP_LABEL, HOUR, SHOWN_HOST } from './history.ts';
 
@@ -22,7 +12,7 @@ export const HOST_STEPS: ReadonlyMap<number, number> = new Map([
   [24 * HOUR, 120],
   [168 * HOUR, 900],
 ]);
-export const TOP_HOSTS = 10;
+const TOP_HOSTS = 10;
 /** The host page reads this many steps beyond each end of its range. */
 const HOST_MARGIN_STEPS = 2.5;
 const GRAFANA_STEP_SECONDS = 120;
@@ -34,7 +24,10 @@ export interface View {
   readonly hostCount: number;
 }
 
-export function fleetPage(view: View): Page {
+/** Each checkout gets the requests of its own pages. */
+export async function fleetPage(view: View, checkout: string): Promise<Page> {
+  const { overviewRequest, planOverview } = await importFrom(checkout, '@ringwatch/dashboards');
+  const { MEASURE_BY_ID } = await importFrom(checkout, '@ringwatch/host-measures');
   const plan = planOverview({
     measure: MEASURE_BY_ID.cpu,
     worst: 'max',
@@ -49,7 +42,9 @@ export function fleetPage(view: View): Page {
   return (endpoint) => queryRange(endpoint, overviewRequest(plan, alignSteps(view, plan.step)));
 }
 
-export function topPage(view: View): Page {
+export async function topPage(view: View, checkout: string): Promise<Page> {
+  const library = await importFrom(checkout, '@ringwatch/dashboards');
+  const { historyStep, hostFilters, LARGE_HOSTS, planTop, rankingRequests } = library;
   const step = historyStep(view);
   const source = { kind: 'measure', text: 'cpu' } as const;
   const plan = planTop(
@@ -65,14 +60,13 @@ export function topPage(view: View): Page {
   };
 }
 
-/** @param isCurrent false for release 0.4.0, whose requests no rollups serve. */
-export function hostPage(view: View, isCurrent = true): Page {
+export function hostPage(view: View): Page {
   const step = HOST_STEPS.get(view.end - view.start) as number;
   const start = view.start - HOST_MARGIN_STEPS * step;
   const end = view.end + HOST_MARGIN_STEPS * step + 0.001;
   const aligned = { start: Math.floor(start / step) * step, end: Math.ceil(end / step) * step };
-  const range = isCurrent && step >= 60 ? { ...aligned, closed: 'end' } : { start, end };
-  const query = { host: hostIdOf(SHOWN_HOST), ...range, step, ...(isCurrent && { layout: 'columns' }) };
+  const range = step >= 60 ? { ...aligned, closed: 'end' } : { start, end };
+  const query = { host: hostIdOf(SHOWN_HOST), ...range, step, layout: 'columns' };
   return (endpoint) => queryReports(endpoint, query);
 }
 

@@ -18,7 +18,7 @@ import { importFrom } from './checkout.ts';
 import type { History } from './history.ts';
 import { writeRawBlocks } from './raw-blocks.ts';
 import { sendReports } from './send-reports.ts';
-import { blocksFolderOf, System } from './system.ts';
+import { blocksFolderOf, PARTITIONS, System } from './system.ts';
 
 const WINDOW_MS = 600_000;
 /** By this time after the end of a window, its flush is due. */
@@ -95,6 +95,12 @@ async function derive(subject: Subject, loaded: string, folder: string, version:
   const finalise = async (): Promise<boolean> =>
     (await fetch(`${broker.http}/api/v1/cluster/version/${version}`, { method: 'PUT' })).ok;
   await until(`cluster version ${version}`, finalise);
+  // The raw blocks have bypassed the log, as those of a restore do.
+  const paths = Array.from({ length: PARTITIONS }, (_, partition) => `partitions/${partition}/adopt`);
+  for (const path of subject.hasRedis ? [] : [...paths, 'settle']) {
+    const response = await fetch(`${broker.http}/api/v1/backup/${path}`, { method: 'POST' });
+    if (!response.ok) throw new Error(`${path} failed: ${await response.text()}`);
+  }
   await system.settle(broker);
   await system.stop();
   writeFileSync(join(folder, CLOCK_FILE), String(nowMs()));
