@@ -97,9 +97,9 @@ export function stepRule(rule: Rule, stored: Alerts, evaluation: RuleEvaluation)
     const known = before.get(id);
     const active = known?.resolvedAtMs === undefined ? known : undefined;
     const activeAtMs = active?.activeAtMs ?? timeMs;
-    const isWaiting = active !== undefined && evaluation.isUnconfirmed?.(id) === true;
-    const firedAtMs =
-      active?.firedAtMs ?? (timeMs - activeAtMs >= rule.forMs && !isWaiting ? timeMs : undefined);
+    const isDue = active?.firedAtMs === undefined && timeMs - activeAtMs >= rule.forMs;
+    const isWaiting = isDue && active !== undefined && evaluation.isUnconfirmed?.(id) === true;
+    const firedAtMs = isDue && !isWaiting ? timeMs : active?.firedAtMs;
     const annotations = Object.fromEntries(expandAll(rule.annotations, sample, evaluation));
     const previous = firedAtMs === undefined ? resolutionOf(known, timeMs) : undefined;
     const value = formatSampleValue(sample.value);

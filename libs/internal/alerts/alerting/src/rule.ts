@@ -2,7 +2,7 @@
 
 export type AlertLabels = Readonly<Record<string, string>>;
 
-/** The annotations that the evaluator adds to the built-in alerts about hosts. */
+/** The annotations that the evaluator adds to alerts about hosts. */
 export const CHART_URL = 'chart_url';
 export const DATA_MISSING = 'data_missing';
 export const TOP_CONSUMER = 'top_consumer';

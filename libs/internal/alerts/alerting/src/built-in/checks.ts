@@ -34,7 +34,7 @@ export const CHECKS: readonly Definition[] = [
     summary: `The check of ${INSTANCE} fails`,
     description: `${CAUSE}Restore the service, or correct the check.${CHECKING_HOST}`,
     chartUrl: TARGETS_ROW,
-    host: { readsScrapeResults: true },
+    host: { firesWhileOffline: true },
   },
   {
     name: EXPIRING,
@@ -46,6 +46,6 @@ export const CHECKS: readonly Definition[] = [
       '{{ else if lt $value 0.0 }}has expired{{ else }}has expired or expires soon{{ end }}',
     description: `Renew the certificate, and reload the server.${CHECKING_HOST}`,
     chartUrl: TARGETS_ROW,
-    host: { readsScrapeResults: true },
+    host: { firesWhileOffline: true },
   },
 ];

@@ -32,18 +32,15 @@ export interface MountHold {
   readonly dataMissing?: string;
 }
 
-/**
- * What the evaluator adds to the alerts of a rule about hosts, beyond Prometheus' semantics. All such alerts
- * are held while their host is offline.
- */
+/** What the evaluator adds to the alerts of a built-in rule about hosts. */
 export interface HostTraits {
   /** The annotation `chart_url` links to the host's page, at this chart. `page` is the top of the page. */
   readonly chart?: HostChart | 'page';
   /** The annotation `top_consumer` names the program that uses the most of this resource. */
   readonly consumer?: ConsumedResource;
   readonly mountHolds?: readonly MountHold[];
-  /** The rule reads the results of scrapes, which stay current while the host's exporter is down. */
-  readonly readsScrapeResults?: true;
+  /** The rule's data can be current while its machine is offline, so its pending alerts fire even then. */
+  readonly firesWhileOffline?: true;
 }
 
 export interface Definition {

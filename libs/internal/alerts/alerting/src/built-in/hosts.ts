@@ -80,7 +80,7 @@ export const HOSTS: readonly Definition[] = [
       'The host has stopped reporting. Check the machine, its network, and its agent or its node ' +
       'exporter and scraper. If the host was removed on purpose, run `ringwatch hosts retire`, ' +
       'which keeps its history.',
-    host: { chart: 'page' },
+    host: { chart: 'page', firesWhileOffline: true },
   },
   {
     name: 'RingwatchTargetDown',
@@ -94,7 +94,7 @@ export const HOSTS: readonly Definition[] = [
     description:
       'Scrapes of the target fail, so rules about its metrics cannot fire. The agent or Prometheus that ' +
       'scrapes it has the cause. Restart the exporter, or remove the target from the scrape configuration.',
-    host: { readsScrapeResults: true },
+    host: { firesWhileOffline: true },
   },
   {
     name: 'RingwatchScrapeConfigInvalid',

@@ -27,18 +27,16 @@ describe('the model of machines', () => {
     await expect(runHostModel(seed, 60)).resolves.toBeUndefined();
   });
 
-  const ALERTS = 'evaluation/host-alerts.ts';
+  const HOLD = 'evaluation/hold.ts';
   test.each([
-    [ALERTS, 'return this.isSilent(alert) || ', 'return ', 'resolved while'],
-    [ALERTS, ' || this.#isReturning(alert) || ', ' || ', 'HostServiceFailed resolved while'],
-    [ALERTS, ' || this.#mounts.has(mountOf(alert))', '', 'resolved while'],
-    [ALERTS, 'sample.value === SILENT &&', 'false &&', 'resolved while'],
-    [ALERTS, 'for (const alert of offline)', 'for (const alert of [])', 'exporter: .* wrong data_missing'],
+    [HOLD, "if (state === 'offline') return HOST_OFFLINE;", '', 'resolved while'],
+    [HOLD, "if (state !== 'returning') return", 'return', 'HostServiceFailed resolved while'],
+    [HOLD, ' ?? otherReason', '', 'resolved while'],
     [
-      ALERTS,
-      '...own } = alert.annotations',
-      '} = alert.annotations; const own = alert.annotations',
-      'wrong data_missing',
+      'evaluation/machine-states.ts',
+      'const alert of offline',
+      'const alert of []',
+      'exporter: .* resolved while',
     ],
     ['evaluation/alert-store.ts', 'in other.annotations', 'in alert.annotations', 'wrong data_missing'],
     ['evaluation/host-queries.ts', "isolation: 'hosts',", '', 'outlasts its trouble'],
@@ -71,7 +69,7 @@ describe('a host that dies', () => {
     expect(hosts.bench.sent.filter(({ labels }) => labels['alertname'] === DISK)).toEqual([]);
   });
 
-  test("resolves a user's copy of the rule, as in Prometheus", async () => {
+  test("holds a user's copy of the rule too", async () => {
     const own = ruleOf('Own', documentOf({ ...builtInRule(DISK)!, name: 'Own', key: 'Own' }), {
       builtIn: BUILT_IN_RULES,
     });
@@ -80,22 +78,25 @@ describe('a host that dies', () => {
     expect(Object.keys(hosts.active('Own')[0]?.annotations ?? {})).toEqual(['summary', 'description']);
     machine.setAlive(false);
     await hosts.run(7 * MINUTE);
-    expect(statesOf(hosts, 'Own')).toEqual([]);
+    expect(hosts.active('Own')).toMatchObject([{ annotations: { data_missing: expect.any(String) } }]);
     expect(statesOf(hosts, DISK)).toEqual(['firing']);
   });
 
-  test('resolves its alerts if HostOffline is disabled', async () => {
+  test('holds its alerts although HostOffline is disabled', async () => {
     const [machine, hosts] = fullDisk('agent', [DISK]);
     await hosts.run(4 * MINUTE);
     machine.setAlive(false);
     await hosts.run(7 * MINUTE);
-    expect(statesOf(hosts, DISK)).toEqual([]);
+    expect(statesOf(hosts, DISK)).toEqual(['firing']);
   });
 
   test('keeps the alert of a target that was down before', async () => {
     const machine = new Machine('db-1', 'agent');
     const target: Sample = [{ __name__: 'up', job: 'sql', instance: 'db-1:9104' }, 0];
-    const hosts = new HostBench(['HostOffline', 'RingwatchTargetDown'], () => [...machine.read(), target]);
+    const hosts = new HostBench(['HostOffline', 'RingwatchTargetDown'], () => [
+      ...machine.read(),
+      ...(machine.isAlive ? [target] : []),
+    ]);
     await hosts.run(2 * MINUTE);
     machine.setAlive(false);
     await hosts.run(7 * MINUTE);

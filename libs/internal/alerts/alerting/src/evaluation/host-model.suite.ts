@@ -44,7 +44,7 @@ export class Machine {
   read(): Sample[] {
     const current = this.isAlive ? this.#measure() : [];
     const keys = new Set(current.map(([labels]) => JSON.stringify(labels)));
-    const hasMarkers = this.kind === 'failing exporter' || (this.kind !== 'agent' && this.isAlive);
+    const hasMarkers = this.kind === 'failing exporter' || this.isAlive;
     const ended = this.#previous.filter(([labels]) => hasMarkers && !keys.has(JSON.stringify(labels)));
     const up =
       this.isAlive || this.kind !== 'silent exporter' ? [this.#sample('up', Number(this.isAlive))] : [];
@@ -164,6 +164,8 @@ function findViolation(subject: Subject, quietMs: number, hosts: HostBench): str
     if (mustFire && machine.isAlive && alert === undefined) return `${rule} did not fire`;
     if (!mustFire && alert !== undefined) return `${rule} outlasts its trouble`;
     const lacksData = !machine.isAlive || (rule === DISK && machine.mount === 'failing');
+    // The samples of a silent machine stay in the result for the lookback.
+    if (!machine.isAlive && quietMs < 6.5 * MINUTE) continue;
     if (alert !== undefined && DATA_MISSING in alert.annotations !== lacksData)
       return `${rule} has a wrong data_missing`;
   }

@@ -1,7 +1,6 @@
 /**
- * Runs the further queries that the alerts of a built-in rule about hosts need, on the leader. A rule without
- * alerts needs none. Rules that are due together share each query, so the number of queries does not depend
- * on the number of alerts.
+ * Runs the further queries that alerts about hosts need, on the leader. Rules that are due together share
+ * each query, so the number of queries does not depend on the number of alerts.
  */
 import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import { hostTraitsOf } from '../built-in-rules.ts';
@@ -11,9 +10,9 @@ import { HOST_OFFLINE } from '../built-in/hosts.ts';
 import { stateOf, type Alert, type RuleSample } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 import type { AlertStore } from './alert-store.ts';
-import { HostAlerts, hostIdOf } from './host-alerts.ts';
+import { HostAlerts } from './host-alerts.ts';
+import { hostIdOf, MachineStates } from './machine-states.ts';
 import type { RuleQueryResult, RunRuleQuery } from './ports.ts';
-import type { RuleSchedule } from './rule-schedule.ts';
 import { describeConsumer, topConsumersExpr } from './top-consumers.ts';
 
 /** Per query. It allows for each host of a large fleet. */
@@ -25,45 +24,45 @@ export interface HostQueryOptions {
   readonly externalUrl?: string | undefined;
 }
 
-type Outcome = Pick<RuleQueryResult, 'samples' | 'gaps'>;
-const NOTHING: Outcome = { samples: [], gaps: [] };
+/** Rules with different intervals or offsets may be evaluated for different times at once. */
+const SHARED_TIMES_MAX = 8;
+
+type Outcome = Pick<RuleQueryResult, 'samples' | 'gaps'> & { readonly fault?: Fault };
 
 export class HostQueries {
-  /** The queries of the latest evaluation time, by expression. */
-  #shared = { timeMs: Number.NaN, outcomes: new Map<string, Promise<Outcome>>() };
+  /** The queries of the latest evaluation times, by time and expression. */
+  readonly #shared = new Map<number, Map<string, Promise<Outcome>>>();
 
   constructor(
     private readonly store: AlertStore,
-    private readonly schedule: Pick<RuleSchedule, 'ruleOf'>,
     private readonly options: HostQueryOptions,
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Never rejects. @returns undefined for a rule that keeps Prometheus' semantics. */
+  /** Never rejects. @returns undefined for a rule without traits. */
   async run(rule: Rule, timeMs: number, result: RuleQueryResult): Promise<HostAlerts | undefined> {
     const traits = hostTraitsOf(rule);
     if (traits === undefined) return undefined;
     const active = this.#listActive(rule.key);
-    // Whoever disables HostOffline expects hosts to disappear.
-    const followsHosts =
-      active.length > 0 && rule.key !== HOST_OFFLINE && this.schedule.ruleOf(HOST_OFFLINE) !== undefined;
     const mountHolds = active.length > 0 ? (traits.mountHolds ?? []) : [];
-    const [liveness, holds, consumers] = await Promise.all([
-      followsHosts ? this.#query(HOST_LIVENESS, timeMs) : NOTHING,
+    const [holds, consumers] = await Promise.all([
       Promise.all(mountHolds.map(({ expression }) => this.#query(expression, timeMs))),
       this.#findConsumers(traits, timeMs, result.samples),
     ]);
     return new HostAlerts({
       traits,
-      timeMs,
-      offline: followsHosts ? this.#listActive(HOST_OFFLINE) : [],
-      // Its gaps are ignored, because `up` is partial throughout an outage of the history's store.
-      liveness: liveness.samples,
       heldMounts: holds.map(({ samples }) => samples),
       gaps: holds.flatMap(({ gaps }) => gaps),
       consumers,
       externalUrl: this.options.externalUrl ?? '',
     });
+  }
+
+  /** Never rejects. */
+  async findMachines(rule: Rule, timeMs: number): Promise<MachineStates | Fault> {
+    // Gaps are ignored, because `up` is partial throughout an outage of the history's store.
+    const { samples, fault } = await this.#query(HOST_LIVENESS, timeMs - (rule.queryOffsetMs ?? 0));
+    return fault ?? new MachineStates(samples, this.#listActive(HOST_OFFLINE));
   }
 
   #listActive(key: string): Alert[] {
@@ -83,10 +82,9 @@ export class HostQueries {
   }
 
   #query(expression: string, timeMs: number): Promise<Outcome> {
-    if (this.#shared.timeMs !== timeMs) this.#shared = { timeMs, outcomes: new Map() };
-    const { outcomes } = this.#shared;
-    const outcome = outcomes.getOrInsertComputed(expression, () => this.#execute(expression, timeMs));
-    return outcome;
+    const outcomes = this.#shared.getOrInsert(timeMs, new Map());
+    if (this.#shared.size > SHARED_TIMES_MAX) this.#shared.delete(this.#shared.keys().next().value as number);
+    return outcomes.getOrInsertComputed(expression, () => this.#execute(expression, timeMs));
   }
 
   /** A failure is a gap. */
@@ -102,6 +100,6 @@ export class HostQueries {
     const result = await this.options.query(request, this.signal).catch(toFault);
     if (!(result instanceof Fault)) return result;
     this.options.logger.debug({ fault: result.detail }, 'a query for the alerts about hosts failed');
-    return { samples: [], gaps: [result.detail] };
+    return { samples: [], gaps: [result.detail], fault: result };
   }
 }

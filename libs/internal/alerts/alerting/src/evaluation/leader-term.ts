@@ -97,9 +97,17 @@ export class LeaderTerm {
   ) {
     const { log, source, clock, limits = ALERT_LIMITS } = options;
     this.store = new AlertStore(log, limits);
-    this.#runner = new RuleRunner(this.store, source, clock, this.#end.signal, options.findBlockedHosts);
-    this.#dispatcher = new QueryDispatcher(options, this.#end.signal);
-    this.#hostQueries = new HostQueries(this.store, this.#schedule, options, this.#end.signal);
+    const { signal } = this.#end;
+    this.#hostQueries = new HostQueries(this.store, options, signal);
+    this.#runner = new RuleRunner(
+      this.store,
+      source,
+      clock,
+      signal,
+      this.#hostQueries,
+      options.findBlockedHosts,
+    );
+    this.#dispatcher = new QueryDispatcher(options, signal);
     this.#sender = new AlertSender(this.store);
     this.#series = new RuleSeries(this.store, options, counts);
   }

@@ -8,21 +8,24 @@
  *    have delivered their buffered reports yet. The result may be outdated, so it does not fire either.
  * 3. The alert comes from a definition of the rule that this broker lacks, and its configuration may be
  *    stale.
- * 4. The alert is a built-in alert about a host, and {@link HostAlerts} holds it.
+ * 4. The alert's data is missing, and {@link Hold} keeps it.
  */
 import { xxh32 } from '@ringwatch/hash-ring';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { HOST_OFFLINE } from '../built-in/hosts.ts';
-import { retireAlerts, stepRule, type Alert } from '../rule-state.ts';
+import { retireAlerts, stepRule, type Alert, type Alerts } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 import type { AlertStore, RuleRecord } from './alert-store.ts';
 import { BlockedHosts, type FindBlockedHosts } from './blocked-hosts.ts';
 import { lookupOf } from './expansion.ts';
+import { Hold } from './hold.ts';
 import type { HostAlerts } from './host-alerts.ts';
+import type { HostQueries } from './host-queries.ts';
 import type { RuleQueryResult, RuleSource } from './ports.ts';
 import { truncateResult } from './truncation.ts';
 
 export const TAKEOVER_HOLD_MS = 30_000;
+const NO_ALERTS: Alerts = new Map();
 
 export class RuleRunner {
   readonly #definitions = new WeakMap<Rule, number>();
@@ -35,6 +38,7 @@ export class RuleRunner {
     private readonly source: RuleSource,
     private readonly clock: Clock,
     private readonly signal: AbortSignal,
+    private readonly hostQueries: Pick<HostQueries, 'findMachines'>,
     findBlockedHosts?: FindBlockedHosts,
   ) {
     for (const key of store.keys) this.#inherited.set(key, store.read(key));
@@ -44,34 +48,43 @@ export class RuleRunner {
 
   /** @throws {Fault} if the evaluation failed, or after it was applied if it could resolve nothing. */
   async apply(rule: Rule, timeMs: number, result: RuleQueryResult, hosts?: HostAlerts): Promise<void> {
-    const { gaps, expansions } = result;
     const { samples, mayOmit, fault: truncation } = truncateResult(rule, result);
     const { key, expression } = rule;
+    const gaps = [...result.gaps];
     const definition = this.#definitionOf(rule);
-    const lookup = lookupOf(rule, expansions.get(key), samples);
-    const before = this.store.read(key);
+    const lookup = lookupOf(rule, result.expansions.get(key), samples);
+    let before = this.store.read(key);
     const isStale = before !== undefined && before.definition !== definition && !this.source.isCurrent(key);
     const inherited = this.#inheritedOf(key)?.alerts;
-    const known = before?.alerts ?? new Map<string, Alert>();
-    const alertOf = (id: string): Alert => known.get(id) as Alert;
-    const isInherited = (id: string): boolean => inherited?.has(id) === true;
-    const isUnconfirmed = (id: string): boolean => isInherited(id) || hosts?.isSilent(alertOf(id)) === true;
-    const isHeld = (id: string): boolean =>
-      gaps.length > 0 ||
-      isStale ||
-      isInherited(id) ||
-      mayOmit(alertOf(id)) ||
-      hosts?.isHeld(alertOf(id)) === true;
-    const stepped = stepRule(rule, known, {
-      timeMs,
-      samples,
-      ...lookup,
-      isHeld,
-      isUnconfirmed,
-    });
+    const isInherited = (id: string): boolean => inherited?.has(id) ?? false;
+    const step = (hold: Hold): Alerts => {
+      const known = before?.alerts ?? NO_ALERTS;
+      const isUnconfirmed = (id: string): boolean => {
+        if (isInherited(id)) return true;
+        return hosts !== undefined && !hosts.firesWhileOffline && hold.isOffline(known.get(id) as Alert);
+      };
+      const isHeld = (id: string): boolean => {
+        const alert = known.get(id) as Alert;
+        if (gaps.length > 0 || isStale || isInherited(id) || mayOmit(alert)) return true;
+        return key !== HOST_OFFLINE && hold.keeps(id, alert, hosts?.findMountHold(alert));
+      };
+      return hold.annotate(stepRule(rule, known, { timeMs, samples, ...lookup, isHeld, isUnconfirmed }));
+    };
+
+    // The machines are queried only if an alert's transition depends on them.
+    const withoutMachines = new Hold(rule, timeMs);
+    let stepped = step(withoutMachines);
+    if (withoutMachines.needsMachines) {
+      const machines = await this.hostQueries.findMachines(rule, timeMs);
+      if (machines instanceof Fault) gaps.push(`the state of the hosts is unknown: ${machines.detail}`);
+      before = this.store.read(key);
+      stepped = step(new Hold(rule, timeMs, machines instanceof Fault ? undefined : machines));
+    }
+
+    const known = before?.alerts ?? NO_ALERTS;
     const raised = key === HOST_OFFLINE ? this.#blockedHosts.omitFrom(known, stepped, timeMs) : stepped;
     const alerts = hosts?.annotate(known, raised) ?? raised;
-    const origin = isStale ? originOf(before) : { expression, definition };
+    const origin = isStale && before !== undefined ? originOf(before) : { expression, definition };
     await this.store.write(key, origin, alerts, this.signal);
     if (truncation !== undefined) throw truncation;
     if (gaps.length > 0) throw partialResult(gaps);

@@ -14,6 +14,7 @@
 import type { RuleAlerts } from '@ringwatch/cluster';
 import { Fault, randomBelow, silentLogger, sleep } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
+import { HOST_LIVENESS } from '../built-in/host-liveness.ts';
 import type { GroupMessage } from '../delivery/group-message.ts';
 import { Notifier } from '../delivery/notifier.ts';
 import { Refusal, type SendResult } from '../delivery/receiver.ts';
@@ -267,10 +268,12 @@ export class AlertSimulation {
     return { replica, evaluator };
   }
 
-  readonly #query = async ({ timeMs, templates }: RuleQuery): Promise<RuleQueryResult> => {
+  readonly #query = async ({ expression, timeMs, templates }: RuleQuery): Promise<RuleQueryResult> => {
     await sleep(this.#clock, this.#below(10) === 0 ? 3_000 : 5);
     const nowMs = this.#clock.nowMs();
     if (nowMs < this.#untilMs.failing) throw new Fault('unavailable', 'the query failed');
+    // These hosts are no machines: host-model.suite.ts has the holds.
+    if (expression === HOST_LIVENESS) return { samples: [], expansions: new Map(), gaps: [] };
     const isPartial = nowMs < this.#untilMs.partial;
     const hosts = HOSTS.filter(
       (host) =>
