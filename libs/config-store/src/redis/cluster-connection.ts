@@ -1,4 +1,4 @@
-/** The connection to a copy in one slot of a Redis Cluster (decision 0071). */
+/** The connection to a copy in one slot of a Redis Cluster (docs/internals/configuration.md). */
 import { SlotClient } from '@ringwatch/redis-client';
 import { decodeHashes, READ_HASHES } from '@ringwatch/redis-keyspace/internal';
 import type { CopyConnection, CopyConnectionOptions, RedisHash } from './copy-connection.ts';

@@ -1,5 +1,6 @@
 /**
- * The partition's history blocks in shared buckets, as a part of its replicated state (decision 0059).
+ * The partition's history blocks in shared buckets, as a part of its replicated state
+ * (docs/internals/history-blocks.md).
  *
  * 1. Only the writer with the latest claim changes the catalogue, so a delayed proposal has no effect.
  * 2. A deletion covers all blocks of a folder from its own entry on. The writer later settles it: it names

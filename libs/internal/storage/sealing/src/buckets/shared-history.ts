@@ -1,6 +1,6 @@
 /**
- * The background work of a broker on shared buckets (decision 0059). It has a thread and a schedule of its
- * own, so a bucket that hangs delays no local work. Without a bucket, it sets no timer.
+ * The background work of a broker on shared buckets (docs/internals/history-blocks.md). It has a thread and a
+ * schedule of its own, so a bucket that hangs delays no local work. Without a bucket, it sets no timer.
  */
 import {
   runBlockJob,
