@@ -4,9 +4,12 @@
  * 1. The index has every series of an origin that has a sample at or after its `indexedFromMs`.
  * 2. The head has every sample of an origin at or after both its `completeFromMs` and the floor.
  * 3. Nothing is removed from the index. Its owner replaces a head that has too many unused series.
+ * 4. An open snapshot hides the samples that are appended to origins with histograms, whose parts a reader
+ *    reads one by one.
  */
 import type { Labels } from '@ringwatch/promql';
-import { mergeSeries } from '@ringwatch/samples';
+import { mergeSeries, PART_LABEL } from '@ringwatch/samples';
+import { HeadSnapshot } from './head-snapshot.ts';
 import { LabelIndex } from './label-index.ts';
 import { SampleBuffer, type Samples, type TimeSpan } from './sample-buffer.ts';
 import { findDifference } from './sample-difference.ts';
@@ -23,6 +26,7 @@ export class Origin {
   /** Its position in {@link PartitionHead.origins}. */
   number = -1;
   isRemoved = false;
+  hasHistograms = false;
   indexedFromMs: number;
   completeFromMs: number;
   /** The highest bounds that {@link invalidate} has set since the last load began. */
@@ -62,6 +66,7 @@ export class PartitionHead<T extends Origin = Origin> {
   readonly index = new LabelIndex();
   /** Includes the removed origins. */
   readonly origins: T[] = [];
+  readonly #snapshots = new Set<HeadSnapshot>();
   #samples: SampleStore | undefined;
   #times = new Float64Array(0);
 
@@ -94,6 +99,7 @@ export class PartitionHead<T extends Origin = Origin> {
     const { size } = this.index;
     const id = this.index.intern(origin.number, labels);
     if (id < size) return id;
+    origin.hasHistograms ||= PART_LABEL in labels;
     const at = id * TIMES.width;
     this.#times = withCapacity(this.#times, at + TIMES.width);
     this.#times[at + TIMES.firstMs] = Infinity;
@@ -105,6 +111,7 @@ export class PartitionHead<T extends Origin = Origin> {
 
   /** Adds a sample. The first value of a timestamp wins. */
   append(id: number, timeMs: number, value: number, isStale: boolean): void {
+    if (this.#snapshots.size > 0 && this.originOf(id).hasHistograms) this.#hide(id, timeMs);
     this.observe(id, timeMs);
     const isStored = this.#samples?.append(id, timeMs, value, isStale);
     if (isStored === false) this.originOf(id).invalidate(timeMs, 'samples');
@@ -158,6 +165,13 @@ export class PartitionHead<T extends Origin = Origin> {
   ): Samples | undefined {
     // An open chunk keeps samples from before the floor, which may have expired.
     return this.#samples?.read(id, Math.max(startMs, this.floorMs), endMs, instantMs, buffer);
+  }
+
+  /** The caller must dispose of the snapshot, which grows with each sample that it hides. */
+  openSnapshot(): HeadSnapshot {
+    const snapshot = new HeadSnapshot(this, () => this.#snapshots.delete(snapshot));
+    this.#snapshots.add(snapshot);
+    return snapshot;
   }
 
   /** The time from which {@link read} returns all samples of the origin. */
@@ -217,6 +231,13 @@ export class PartitionHead<T extends Origin = Origin> {
     for (let id = 0; id < this.index.size; id++)
       this.#times[id * TIMES.width + TIMES.lastMs] = this.#lastMsOf(id);
     this.#samples = undefined;
+  }
+
+  /** A repeated sample changes nothing, so it stays visible. */
+  #hide(id: number, timeMs: number): void {
+    const isLate = timeMs <= this.#lastMsOf(id);
+    if (isLate && this.read(id, { startMs: timeMs, endMs: timeMs }, new SampleBuffer()) !== undefined) return;
+    for (const snapshot of this.#snapshots) snapshot.hide(id, timeMs);
   }
 
   /** @param own the oldest samples of the series. Its other samples are later than `wanted`. */

@@ -33,6 +33,8 @@ export interface KeyedSeries extends RolledSeries {
   readonly key: string;
   /** Only for `Feedback.condenserOf`: they stand for further samples, in the order of their first times. */
   readonly condensed?: readonly Condensed[] | undefined;
+  /** True for a histogram of which the sources have not returned all needed samples. */
+  readonly lacksSamples?: boolean | undefined;
 }
 
 /** The first and the last millisecond whose samples a rollup has. */
@@ -56,6 +58,30 @@ export function neededRollups({ timestamps, rolled }: RolledSeries): readonly Ro
     // An import of rollups also writes single samples: see `HostAnchors`.
     return samples < Math.min(2, rollup.count) || !ranges.every(({ prefersSamples }) => prefersSamples);
   });
+}
+
+/**
+ * Whether a join has put other data within a condensed run, so that only the samples give the right result.
+ * @param msPerUnit of the series' timestamps. Those of condensed runs are always milliseconds.
+ */
+export function hasOverlappedRun({ timestamps, rolled, condensed }: KeyedSeries, msPerUnit = 1): boolean {
+  if (condensed === undefined) return false;
+  let reachedMs = -Infinity;
+  for (const run of condensed) {
+    const firstMs = run.timestamps[0] as number;
+    const lastMs = run.timestamps.at(-1) as number;
+    const previous = timestamps[firstAfterRun(timestamps, run, msPerUnit) - 1] ?? -Infinity;
+    if (firstMs <= reachedMs || previous >= firstMs / msPerUnit) return true;
+    if (rolled?.rollups.some((one) => firstMs <= coveredUntilMs(one) && coveredFromMs(one) <= lastMs))
+      return true;
+    reachedMs = lastMs;
+  }
+  return false;
+}
+
+/** Returns the first row after a run. A time in seconds may lie up to a millisecond after its run's time. */
+export function firstAfterRun(timestamps: Float64Array, run: Condensed, msPerUnit: number): number {
+  return firstAbove(timestamps, ((run.timestamps.at(-1) as number) + 0.999) / msPerUnit);
 }
 
 export function bytesOfSeries({
@@ -86,7 +112,8 @@ export function joinSeries(first: KeyedSeries, second: KeyedSeries): KeyedSeries
     };
   const { key, labels } = first;
   const rolled = both ?? first.rolled ?? second.rolled;
-  return { key, labels, timestamps, values, stale, rolled, condensed: joinRuns(first, second) };
+  const lacksSamples = first.lacksSamples ?? second.lacksSamples;
+  return { key, labels, timestamps, values, stale, rolled, condensed: joinRuns(first, second), lacksSamples };
 }
 
 function joinSamples(first: KeyedSeries, second: KeyedSeries): Omit<Series, 'labels'> {

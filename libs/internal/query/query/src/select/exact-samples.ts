@@ -1,13 +1,15 @@
 /** Histograms and deltas cannot use the summaries that sources make for ordinary series. */
 import { LAYOUT_PART, type PartSeries } from '@ringwatch/samples';
+import { ceilHour } from '../model/hours.ts';
 import { neededRollups, type KeyedSeries } from '../model/rolled-series.ts';
-import { AllSamplesNeeded } from '../sources/claim-lost.ts';
 import type { SeriesRequest } from '../sources/source.ts';
 
-/** @throws {AllSamplesNeeded} if condensed runs or rollups may have replaced stored samples of the series. */
-export function requireSamples({ rollups }: Pick<SeriesRequest, 'rollups'>, series: KeyedSeries): void {
-  const mayBeReplaced = series.rolled !== undefined && rollups?.ranges !== undefined;
-  if (mayBeReplaced || series.condensed !== undefined) throw new AllSamplesNeeded();
+/** Whether condensed runs or exact rollups stand in for samples of the series that are still stored. */
+export function isSummarised({ rollups }: SeriesRequest, { condensed, rolled }: KeyedSeries): boolean {
+  if (condensed !== undefined) return true;
+  if (rolled === undefined || rollups?.ranges === undefined) return false;
+  const exactFromMs = ceilHour(Math.max(0, ...rolled.expired.map(({ end }) => end))) * 1_000;
+  return rolled.rollups.some(({ lastMs }) => lastMs >= exactFromMs);
 }
 
 /** True if the series had samples in the range that have expired. */

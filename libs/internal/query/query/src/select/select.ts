@@ -1,6 +1,7 @@
 /** The entry points through which every consumer reads series. */
 import type { Labels, Matcher } from '@ringwatch/promql';
 import type { Past, PastRequest } from '../model/past.ts';
+import type { KeyedSeries } from '../model/rolled-series.ts';
 import type { RevisionsBatch, RevisionsRequest } from '../port/revision-batch.ts';
 import { createBatch, type Batch } from '../sources/batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
@@ -14,6 +15,7 @@ import type {
   SeriesRequest,
 } from '../sources/source.ts';
 import { HistogramJoiner } from './histogram-joiner.ts';
+import { completeSeries, findSeries, requestSamples } from './one-series.ts';
 import { Planner } from './planner.ts';
 import { SeriesJoiner, type SelectionObserver } from './series-joiner.ts';
 import type { WarningSink } from './warnings.ts';
@@ -35,10 +37,34 @@ export function select(context: QueryContext, request: SeriesRequest, feedback?:
  * milliseconds. A native histogram is one series, with `histograms`.
  * @throws {Fault} when the query passes one of its limits.
  */
-export async function* selectDistinct(
+export function selectDistinct(
   context: QueryContext,
   request: SeriesRequest,
   options: DistinctOptions = {},
+): BatchStream {
+  const joined = joinSources(context, request, options);
+  return completeSeries(joined, (series) => selectSamples(context, request, series, options.warn));
+}
+
+/** Selects one series of a request with every stored sample, where its summaries cannot serve the query. */
+export async function selectSamples(
+  context: QueryContext,
+  request: SeriesRequest,
+  series: KeyedSeries,
+  warn: WarningSink | undefined,
+): Promise<KeyedSeries> {
+  // The query has already counted the series and its samples.
+  const own = context.with({});
+  const found = await findSeries(selectDistinct(own, requestSamples(request, series), { warn }), series);
+  context.addPeerGaps(own.gaps);
+  context.stalenessMs = Math.max(context.stalenessMs, own.stalenessMs);
+  return found;
+}
+
+async function* joinSources(
+  context: QueryContext,
+  request: SeriesRequest,
+  options: DistinctOptions,
 ): BatchStream {
   const { matchers } = request;
   const { filter, condenserOf } = options;
@@ -49,7 +75,7 @@ export async function* selectDistinct(
     joiner.addStored(filter === undefined ? batches : batches.map((batch) => filterBatch(batch, filter)));
   for await (const batches of select(context, request, { condenserOf }))
     yield addStored(histograms.add(batches));
-  if (!histograms.isEmpty) yield addStored(await histograms.finish());
+  if (!histograms.isEmpty) yield addStored(histograms.finish());
   for (const source of request.origin === 'imported' ? [] : derived)
     for await (const batches of new Planner(context, request).select([source]))
       yield joiner.addDerived(batches);

@@ -4,24 +4,16 @@ import type { Sources } from './source.ts';
 
 export interface QueryContextOptions extends SourceContextOptions {
   readonly sources: Sources;
-  /** True if no source may condense samples. */
-  readonly needsSamples?: boolean;
-  /** True if no rollup may replace stored samples either. */
-  readonly needsAllSamples?: boolean;
 }
 
 export class QueryContext extends SourceContext {
   readonly sources: Sources;
-  readonly needsSamples: boolean;
-  readonly needsAllSamples: boolean;
   readonly #options: QueryContextOptions;
 
   constructor(options: QueryContextOptions) {
     super(options);
     this.#options = options;
     this.sources = options.sources;
-    this.needsSamples = options.needsSamples ?? false;
-    this.needsAllSamples = options.needsAllSamples ?? false;
   }
 
   override with(changes: Partial<QueryContextOptions>): QueryContext {

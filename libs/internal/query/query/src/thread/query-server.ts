@@ -8,7 +8,7 @@ import { Pacer } from '../runtime/pacer.ts';
 import { QueryScheduler, SMALL_WORK_MAX } from '../runtime/query-scheduler.ts';
 import { createSources } from '../select/source-list.ts';
 import { BlockSource } from '../sources/blocks/block-source.ts';
-import { AllSamplesNeeded, ClaimLost, SamplesNeeded } from '../sources/claim-lost.ts';
+import { ClaimLost } from '../sources/claim-lost.ts';
 import type { Barrier, FeedBatch } from '../sources/head/feed-protocol.ts';
 import { HeadSource } from '../sources/head/head-source.ts';
 import { Head } from '../sources/head/head.ts';
@@ -168,7 +168,7 @@ export class QueryServer {
       const profile = QueryProfile.of(request, this.clock);
       const gate = isRule ? this.#ruleGate : undefined;
       const awaitLoad = gate && ((): Promise<void> => gate.pass(signal));
-      const head =
+      using head =
         this.head &&
         new HeadSource(
           this.head,
@@ -315,7 +315,7 @@ export class QueryServer {
   }
 }
 
-/** Starts the query again: with the next sources after a lost claim, or without condensed samples. */
+/** Starts the query again with the next sources, if a source fails after it has claimed a slice. */
 async function runWithFallbacks(
   run: (context: QueryContext) => Promise<object>,
   context: QueryContext,
@@ -324,10 +324,6 @@ async function runWithFallbacks(
   try {
     return await run(context);
   } catch (error) {
-    if (error instanceof SamplesNeeded) {
-      const needsAllSamples = context.needsAllSamples || error instanceof AllSamplesNeeded;
-      return runWithFallbacks(run, context.with({ needsSamples: true, needsAllSamples }), fallbacks);
-    }
     const [next, ...rest] = fallbacks;
     if (!(error instanceof ClaimLost) || next === undefined) throw error;
     return runWithFallbacks(run, context.with({ sources: next() }), rest);

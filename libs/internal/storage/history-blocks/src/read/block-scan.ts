@@ -21,7 +21,7 @@ import {
   type SeriesId,
 } from '../format/series.ts';
 import type { BlockReader } from './block-reader.ts';
-import { condenseRollups, condenseSamples, type Condensing } from './condense-segments.ts';
+import { condenseRollups, condenseSamples, findUncondensable, type Condensing } from './condense-segments.ts';
 import { findPages, type PageQuery } from './find-pages.ts';
 import { chooseMinutes, type MinuteChoice } from './minute-choice.ts';
 import type { PrefetchBudget } from './slice-cache.ts';
@@ -99,6 +99,11 @@ export class BlockScan {
   readonly #clocks = new Map<BlockInfo, Map<number, NumberedClock>>();
   /** By the numbers of consecutive clocks. Series with the same clocks get the same array of times. */
   readonly #joinedClocks = new Map<string, Rows>();
+  /** The names of the minute blocks that have had a fault. Their raw blocks serve in their place. */
+  readonly #unreadableMinutes = new Set<string>();
+  /** The last host of which a typed query has read two reports within one millisecond. */
+  #repeatingHostId: string | undefined;
+  #rawScan: BlockScan | undefined;
   #clockRows = 0;
   #clockCount = 0;
 
@@ -147,12 +152,10 @@ export class BlockScan {
       ofHost.get(segment.key)?.segments.push({ block, segment });
     };
     const search = async (block: ReadableBlock): Promise<void> => {
-      const minutes = await this.#chooseMinutes(block, query);
+      const minutes = await this.#findMinutes(block, { ...query, names });
       const rolled = new Set(minutes?.hostIds);
       if (minutes !== undefined)
-        await this.#search(minutes.block, { names, hostIds: { reported: minutes.hostIds } }, (segment) => {
-          if (rolled.has(segment.hostId)) add(minutes.block, segment);
-        });
+        for (const segment of minutes.segments) if (rolled.has(segment.hostId)) add(minutes.block, segment);
       // A minute block lacks the times of the reports.
       if (minutes !== undefined && (names?.includes(REPORTS_KEY) ?? true))
         await this.#search(
@@ -174,16 +177,23 @@ export class BlockScan {
     return found.sort((a, b) => compareByHost(a.id, b.id));
   }
 
-  /** A minute block that cannot be opened counts as missing. */
-  async #chooseMinutes(block: ReadableBlock, query: PageQuery): Promise<MinuteChoice | undefined> {
+  /** A minute block whose index is unreadable counts as missing. */
+  async #findMinutes(
+    raw: ReadableBlock,
+    query: PageQuery,
+  ): Promise<(MinuteChoice & { readonly segments: readonly Segment[] }) | undefined> {
     const { condensing } = this.options;
-    if (condensing === undefined || block.minutes === undefined) return undefined;
-    return chooseMinutes(this.reader, block, this.blocks, query, { ...this.options, condensing }).catch(
-      (error: unknown) => {
-        if (!isBlockFault(error)) throw error;
-        return undefined;
-      },
-    );
+    if (condensing === undefined || raw.minutes === undefined) return undefined;
+    const scan = { ...this.options, condensing };
+    const choice = await chooseMinutes(this.reader, raw, this.blocks, query, scan).catch((error: unknown) => {
+      if (!isBlockFault(error)) throw error;
+      return undefined;
+    });
+    if (choice === undefined) return undefined;
+    const segments: Segment[] = [];
+    const own = { names: query.names, hostIds: { reported: choice.hostIds } };
+    await this.#search(choice.block, own, (segment) => void segments.push(segment));
+    return this.#unreadableMinutes.has(choice.block.name) ? undefined : { ...choice, segments };
   }
 
   /** @param query its names are distinct and sorted. */
@@ -248,6 +258,8 @@ export class BlockScan {
 
   /** Yields the series that have rows, in the given order. */
   async *read(found: readonly FoundSeries[]): AsyncGenerator<ScannedSeries[]> {
+    const { condensing } = this.options;
+    const needsSamples = condensing && findUncondensable(condensing, found);
     const steps = [...splitIntoSteps(found)];
     for (const [i, step] of steps.entries()) {
       const fetching = this.#fetch(step);
@@ -257,7 +269,8 @@ export class BlockScan {
       let work = 0;
       for (const one of step) {
         const segments = one.segments.flatMap((located) => fetched.get(located) ?? []);
-        const series = this.#condense(one.id, segments);
+        let series = this.#condense(one.id, segments, needsSamples?.(one.id) ? undefined : condensing);
+        if (condensing !== undefined && !this.#isExact(one, series)) series = await this.#readRaw(one.id);
         if (series.times.length > 0 || series.condensed !== undefined) batch.push(series);
         work += workOf(series, segments) + SEGMENT_WORK * one.segments.length;
         if (work < BATCH_ROWS && one !== step.at(-1)) continue;
@@ -323,8 +336,7 @@ export class BlockScan {
   }
 
   /** Condenses the segments that have no deletion and overlap no other, and decodes the others. */
-  #condense(id: SeriesId, all: Fetched[]): ScannedSeries {
-    const { condensing } = this.options;
+  #condense(id: SeriesId, all: Fetched[], condensing: Condensing | undefined): ScannedSeries {
     all.sort((a, b) => a.segment.clock.firstMs - b.segment.clock.firstMs);
     if (condensing === undefined) return this.#decode(id, all);
     const condensed: Condensed[] = [];
@@ -341,6 +353,30 @@ export class BlockScan {
     // The id of a series that was first found in a minute block has the value type of rollups.
     const rest = others[0] === undefined ? { ...NO_ROWS, id } : this.#decode(others[0].segment, others);
     return condensed.length === 0 ? rest : { ...rest, condensed };
+  }
+
+  /** Whether the condensed runs stand for all rows of the series. A host's reports precede its series. */
+  #isExact({ id, segments }: FoundSeries, { times, condensed }: ScannedSeries): boolean {
+    const unreadable = this.#unreadableMinutes;
+    if (unreadable.size > 0 && segments.some(({ block }) => unreadable.has(block.name))) return false;
+    if (this.options.condensing?.isTyped !== true) return true;
+    if (id.key === REPORTS_KEY && sharesMillisecond(times)) this.#repeatingHostId = id.hostId;
+    if (condensed === undefined) return true;
+    const isRepeating = id.hostId === this.#repeatingHostId;
+    if (isRepeating && segments.some(({ block }) => block.resolution === 'minute')) return false;
+    return condensed.every(({ values }) => values.every(Number.isFinite));
+  }
+
+  /** Decodes every row of one series from the raw blocks. */
+  async #readRaw(id: SeriesId): Promise<BlockSeries> {
+    this.#rawScan ??= new BlockScan(this.reader, this.blocks, { ...this.options, condensing: undefined });
+    const scan = this.#rawScan;
+    const hostIds = { [id.origin]: [id.hostId] };
+    const found = await scan.find({ hostIds, names: [id.name], accepts: ({ key }) => key === id.key });
+    const [series] = await scan.readAll(found);
+    this.bytesRead += scan.bytesRead;
+    scan.bytesRead = 0;
+    return series ?? { ...NO_ROWS, id };
   }
 
   #condenseSegment(condensing: Condensing, fetched: Fetched, isAlone: boolean): Condensed | undefined {
@@ -408,10 +444,11 @@ export class BlockScan {
 
   /** Rethrows the caller's own faults, such as a limit or a cancellation. */
   #report(block: BlockInfo, error: unknown): void {
-    const { onFault, signal } = this.options;
+    const { onFault, signal, condensing } = this.options;
     signal?.throwIfAborted();
     if (!isBlockFault(error) || onFault === undefined) throw error;
-    onFault(block, error);
+    if (condensing !== undefined && block.resolution === 'minute') this.#unreadableMinutes.add(block.name);
+    else onFault(block, error);
   }
 }
 
@@ -425,6 +462,13 @@ function workOf({ times, condensed }: ScannedSeries, segments: readonly Fetched[
   if (condensed === undefined) return times.length;
   const read = segments.reduce((sum, { clock }) => sum + clock.times.length, 0);
   return condensed.reduce((sum, { values }) => sum + values.length, times.length + read / 3);
+}
+
+/** @param times in seconds. */
+function sharesMillisecond(times: Float64Array): boolean {
+  for (let row = 1; row < times.length; row++)
+    if ((times[row] as number) - (times[row - 1] as number) < 0.001) return true;
+  return false;
 }
 
 function isBlockFault(error: unknown): error is Fault {

@@ -1,4 +1,5 @@
 /** Condenses the segments of raw blocks and of minute blocks for one range function. Hot path. */
+import { isDeltaKey, parsePartKey } from '@ringwatch/samples';
 import { allocateCells, readPart, type Condensed, type Condenser } from '@ringwatch/top-k';
 import type { Segment, SpanMs } from '../format/block-index.ts';
 import type { DecodedClock } from '../format/chunks.ts';
@@ -10,6 +11,11 @@ export interface Condensing {
   readonly condenserOf: (key: string) => Condenser;
   /** Whether the scanned blocks are the only source of the host's rows within the span. */
   isOnlySource(host: Pick<SeriesId, 'origin' | 'hostId'>, span: SpanMs): boolean;
+  /**
+   * True if infinite values count as absent, and the reports of one millisecond count separately. A minute
+   * rollup includes the former, and has only the first of the latter.
+   */
+  readonly isTyped?: boolean;
 }
 
 /** By condensation: the columns of a rollup's values that stand for its first and its last sample. */
@@ -25,6 +31,24 @@ const { width, shared } = VALUE_TYPES.rollup;
 
 /** By the times of the rollups, which the series of a host share. */
 const rollupClocks = new WeakMap<Float64Array, Omit<Condensed, 'values'>>();
+
+/** Returns the test for the series that need every sample: histograms, and deltas that a rate adds up. */
+export function findUncondensable(
+  { condenserOf }: Condensing,
+  all: readonly { readonly id: SeriesId }[],
+): (id: SeriesId) => boolean {
+  const addsDeltas = condenserOf('').condensation === 'falls';
+  /** By host id: the keys of parts and of their anchors. */
+  const histograms = new Map<string, Set<string>>();
+  for (const { id } of all) {
+    const anchor = id.origin === 'imported' ? parsePartKey(id.key)?.anchor : undefined;
+    if (anchor === undefined) continue;
+    const keys = histograms.getOrInsertComputed(id.hostId, () => new Set());
+    keys.add(id.key).add(anchor);
+  }
+  return ({ origin, hostId, key }) =>
+    origin === 'imported' && ((histograms.get(hostId)?.has(key) ?? false) || (addsDeltas && isDeltaKey(key)));
+}
 
 /** Returns undefined if the caller must decode the segment, which also reports a corrupt part. */
 export function condenseSamples(

@@ -7,8 +7,8 @@ import { withLabels, withoutMarkers, type RangeReduction } from '@ringwatch/prom
 import { addHistograms, scaleHistogram, type Histogram } from '@ringwatch/promql/internal/histograms';
 import { DELTA, TEMPORALITY_LABEL, withoutLabel } from '@ringwatch/samples';
 import { bytesOfSeries, type KeyedSeries } from '../../model/rolled-series.ts';
-import { requireSamples } from '../../select/exact-samples.ts';
-import { select } from '../../select/select.ts';
+import { isSummarised } from '../../select/exact-samples.ts';
+import { select, selectSamples } from '../../select/select.ts';
 import type { WarningSink } from '../../select/warnings.ts';
 import { createBatch, type Batch } from '../../sources/batch.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
@@ -49,9 +49,15 @@ export class DeltaRates {
     const others: KeyedSeries[] = [];
     let longer: Promise<Map<string, Float64Array>> | undefined;
     const readLonger = async (key: string) => (await (longer ??= this.#readWithLookbehind(batch))).get(key);
-    for (const series of batch.series) {
+    for (const selected of batch.series) {
+      if (!isDelta(selected) && !this.#held.has(selected.key)) {
+        others.push(selected);
+        continue;
+      }
+      const series = isSummarised(this.request, selected)
+        ? await selectSamples(this.context, this.request, selected, this.warn)
+        : selected;
       if (isDelta(series)) await this.#hold(series, readLonger);
-      else if (!this.#held.has(series.key)) others.push(series);
       else results.push(addSeries(this.#remove(series.key), await this.#reduce(series, name)));
       for (const result of this.release(HELD_BYTES_MAX)) results.push(result);
     }
@@ -128,7 +134,6 @@ export class DeltaRates {
   /** Returns the results of a range function, or undefined if there are none. */
   async #reduce(series: KeyedSeries, name: string): Promise<Series | undefined> {
     const { context, reduction } = this;
-    requireSamples(this.request, series);
     if (series.rolled !== undefined)
       return (await reduceRollups(context, [series], { ...reduction, function: name }))[0];
     const { startMs, stepMs, count } = reduction.ends;

@@ -2,9 +2,8 @@
 import { withoutMarkers } from '@ringwatch/promql/internal';
 import { mergeSeries } from '@ringwatch/samples';
 import { allocateCells, type Condensed, type Condenser } from '@ringwatch/top-k';
-import { coveredFromMs, coveredUntilMs, type KeyedSeries } from '../../model/rolled-series.ts';
+import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { interleave, type Run } from '../../select/condensed-runs.ts';
-import { SamplesNeeded } from '../../sources/claim-lost.ts';
 
 interface JoinedClock extends Omit<Condensed, 'values'> {
   readonly runs: readonly Run[];
@@ -20,11 +19,9 @@ export class CondensedJoiner {
     private readonly keepsMarkers: boolean,
   ) {}
 
-  /** @throws {SamplesNeeded} if a condensed run overlaps other data of the series. */
   join(series: KeyedSeries): KeyedSeries {
     const { key, labels, rolled, condensed } = series;
     if (condensed === undefined) return series;
-    checkRollups(series);
     if (this.keepsMarkers && series.stale !== undefined) {
       const runs = interleave(series, condensed).filter(({ counts }) => counts !== undefined);
       return { ...mergeSeries([series, ...runs.map((run) => ({ ...run, key }))]), labels, rolled };
@@ -41,15 +38,6 @@ export class CondensedJoiner {
   #condense(run: Run): Run {
     if (run.counts !== undefined) return run;
     return this.condenser.condenseSamples(run.timestamps, run.values) ?? run;
-  }
-}
-
-function checkRollups({ rolled, condensed = [] }: KeyedSeries): void {
-  for (const rollup of rolled?.rollups ?? []) {
-    const overlaps = ({ timestamps }: Condensed): boolean =>
-      (timestamps[0] as number) <= coveredUntilMs(rollup) &&
-      coveredFromMs(rollup) <= (timestamps.at(-1) as number);
-    if (condensed.some(overlaps)) throw new SamplesNeeded();
   }
 }
 

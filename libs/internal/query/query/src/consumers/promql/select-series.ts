@@ -61,7 +61,7 @@ export class StoredSeries implements SeriesSource {
   }
 
   selectTables(request: SelectRequest): AsyncGenerator<readonly (SeriesTable | Series)[]> {
-    const condenser = this.context.needsSamples ? undefined : createCondenser(request.reduction);
+    const condenser = createCondenser(request.reduction);
     return this.#read<SeriesTable | Series>(
       request,
       (batch) => (batch.table ? [batch.table] : batch.series),
@@ -146,7 +146,7 @@ export class StoredSeries implements SeriesSource {
       matchers: onlySelfReports ? [...matchers, SELF_REPORTS] : matchers,
       origin: onlySelfReports ? 'reported' : origin,
       scope: this.scope,
-      rollups: this.context.needsAllSamples ? rollups && { use: rollups.use } : rollups,
+      rollups,
       startMs,
       endMs,
       steps,

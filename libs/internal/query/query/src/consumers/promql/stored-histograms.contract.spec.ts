@@ -7,7 +7,6 @@ import { fitHistogram, hostOfSeries, HostSamples, HOUR_MS, splitHistogram } from
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { seedList } from '../../../../../../../tools/services/seeds.mjs';
 import { ask } from '../../query-bench.suite.ts';
-import { HeadCursor } from '../../sources/head/head-cursor.ts';
 import type { QueryThread } from '../../thread/query-thread.ts';
 import { PushingCluster } from '../push-down/pushing-cluster.suite.ts';
 import { HOUR } from '../typed/typed-bench.suite.ts';
@@ -231,31 +230,6 @@ describe('a torn sample', () => {
       expect(after.values).toEqual([12]);
       expect(after.warnings).toEqual([]);
     }
-  });
-
-  test.each([3, 4])('is not reported if a sample arrives after the head has read %i cells', async (cells) => {
-    const { bench } = await open(undefined);
-    const nowMs = Math.floor(bench.now) * 1_000;
-    const head = bench.headThread();
-    await ask(head, { expression: 'up' });
-    const samples: Sent['samples'] = [
-      [nowMs - 20_000, histogramOf({ 1: 1, 2: 1 })],
-      [nowMs - 10_000, histogramOf({ 1: 6, 2: 6 })],
-    ];
-    await send(bench, [{ labels, samples }]);
-    await vi.waitFor(async () =>
-      expect((await query(head, 'histogram_count(latency)', nowMs)).tiers.headSamples).toBe(5),
-    );
-    const read = vi.spyOn(HeadCursor.prototype, 'read');
-    const older = (value: number) => ({
-      timestamps: Float64Array.of(nowMs - 20_000),
-      values: Float64Array.of(value),
-    });
-    for (let cell = 0; cell < cells; cell++) read.mockReturnValueOnce(older(1));
-    const { values, warnings } = await query(head, 'histogram_count(latency)', nowMs);
-    expect(read).toHaveBeenCalledTimes(10);
-    expect(values).toEqual([12]);
-    expect(warnings).toEqual([]);
   });
 });
 

@@ -22,7 +22,6 @@ import { ceilHour, DAY_SECONDS, HOUR_SECONDS } from '../../model/hours.ts';
 import { selectMetrics, type MetricsRequest } from '../../select/select-metrics.ts';
 import type { SeriesSink } from '../../select/series-sink.ts';
 import { hasAbsent } from '../../sources/batch.ts';
-import { SamplesNeeded } from '../../sources/claim-lost.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { Intervals } from '../../sources/source.ts';
 import { checkCumulative } from './query-checks.ts';
@@ -88,17 +87,13 @@ export async function reduceSteps(context: QueryContext, query: StepQuery): Prom
   const acceptsRollups = (key: string): boolean =>
     summarisedAs(isCounter(key)).includes(query.aggregationOf(key));
   const request = { ...query, needed: query, acceptsRollups };
-  const mayCondense = !context.needsSamples && Number.isInteger(query.stepSeconds);
   const condensed: SeriesSink['condensed'] = {
     condenserOf: createCondensers(query),
     add: (hostId, key, run) => seriesOf(hostId, key).addCondensed(run),
   };
   await selectMetrics(context, request, {
-    condensed: mayCondense ? condensed : undefined,
-    addReports:
-      mayCondense && query.isClosedAtEnd === true
-        ? (times) => query.addReports?.(checkDistinctMs(times))
-        : query.addReports,
+    condensed: Number.isInteger(query.stepSeconds) ? condensed : undefined,
+    addReports: query.addReports,
     addIntervals: query.addIntervals,
     addSamples: (hostId, key, times, values) => seriesOf(hostId, key).addSamples(times, values),
     addSummary: (hostId, key, time, rollup) => seriesOf(hostId, key).addSummary(time, rollup),
@@ -109,13 +104,6 @@ export async function reduceSteps(context: QueryContext, query: StepQuery): Prom
     query.emit(first.key, first.step, first.increase(), first.hostId);
     await context.checkpoint(SERIES_WORK);
   }
-}
-
-/** @throws {SamplesNeeded} if two reports share a millisecond, because a minute rollup has only the first. */
-function checkDistinctMs(times: Float64Array): Float64Array {
-  for (let row = 1; row < times.length; row++)
-    if ((times[row] as number) - (times[row - 1] as number) < 2 * HALF_MS_SECONDS) throw new SamplesNeeded();
-  return times;
 }
 
 function createCondensers({
@@ -212,8 +200,6 @@ class SeriesSteps {
     for (let row = 0; row < values.length; row++) {
       const time = (timestamps[row] as number) / 1_000;
       piece.sum = values[row] as number;
-      // A minute rollup includes infinite values, which count as absent here.
-      if (!Number.isFinite(piece.sum)) throw new SamplesNeeded();
       piece.count = (counts[row] as number) - (row === 0 ? 0 : (counts[row - 1] as number));
       if (time >= this.#boundary) this.#advance(time, piece.sum);
       if (this.#name === 'avg') this.#aggregation.join(piece);

@@ -6,6 +6,8 @@ import { isReadable, sampleRollupsOf, type SampleRollupStore } from '@ringwatch/
 import {
   DAY_MS,
   HOUR_MS,
+  isDeltaKey,
+  isPartKey,
   pagesByDay,
   REPORT_JOBS,
   RollupPage,
@@ -23,8 +25,8 @@ import type { ExactRollups, ExpiredHours, RollupScanOptions, RollupSource } from
 export class ImportedRollups implements RollupSource {
   /** A sample on the hour has its own rollup. */
   readonly span = { firstMs: 1, lastMs: HOUR_MS - 1 };
-  /** By schema hash: whether a selected series may be joined with another series, sample by sample. */
-  readonly #mayJoin = new Map<string, boolean>();
+  /** By schema hash: whether a selected series needs each of its samples. */
+  readonly #needsSamples = new Map<string, boolean>();
 
   constructor(private readonly options: RollupScanOptions) {}
 
@@ -91,12 +93,13 @@ export class ImportedRollups implements RollupSource {
       await read.pause();
       const page = new RollupPage(bytes);
       const columns = filter.matchingColumnsOf(schema);
-      const mayJoin =
-        this.#mayJoin.get(schema.hash) ??
-        columns.some((column) => mayHaveTwin(schema.keys[column] as string));
-      this.#mayJoin.set(schema.hash, mayJoin);
       const addsLosses = use === 'rate' || use === 'increase';
-      if (mayJoin || (addsLosses && columns.some((column) => page.hasManyFalls(column)))) return [];
+      const needsSamples = this.#needsSamples.getOrInsertComputed(schema.hash, () =>
+        columns
+          .map((column) => schema.keys[column] as string)
+          .some((key) => mayHaveTwin(key) || isPartKey(key) || (addsLosses && isDeltaKey(key))),
+      );
+      if (needsSamples || (addsLosses && columns.some((column) => page.hasManyFalls(column)))) return [];
       opened.push(page);
     }
     return opened;

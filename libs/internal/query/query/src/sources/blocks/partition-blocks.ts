@@ -22,7 +22,6 @@ import { listedValues, SeriesFilter } from '../../model/series-filter.ts';
 import { UP_KEY } from '../../model/up.ts';
 import type { ExpiredHost, ReportingHost, SealedPartition, SealedView } from '../../port/blocks-batch.ts';
 import { isTouchedBy } from '../../port/scan-batch.ts';
-import { SamplesNeeded } from '../claim-lost.ts';
 import type { SourceContext } from '../source-context.ts';
 import type { RegexMatchers } from '../regex-matchers.ts';
 import { followsCursor } from '../series-cursor.ts';
@@ -86,8 +85,7 @@ export class PartitionBlocks {
       wants: steps && isTouchedBy(steps),
       signal: context.signal,
       pause: (work) => context.checkpoint(work),
-      onFault: ({ name, resolution, startMs, endMs }, { code, detail }) => {
-        if (resolution === 'minute') throw new SamplesNeeded();
+      onFault: ({ name, startMs, endMs }, { code, detail }) => {
         const cause = code === 'data_loss' ? 'corrupt' : 'unavailable';
         // Gaps with the same text merge, so an outage gives one warning instead of one per block.
         const why = cause === 'corrupt' ? detail : detail.replace(name, 'history blocks');
@@ -129,7 +127,7 @@ export class PartitionBlocks {
       const from = rolledUntil.size === 0 ? 0 : (rolledUntil.get(origin + hostId) ?? 0);
       return from * 1_000 <= firstMs && lastMs < sealedUntil * 1_000;
     };
-    return { condenserOf, isOnlySource };
+    return { condenserOf, isOnlySource, isTyped: request.exactRange !== undefined };
   }
 
   /** Scans the rollups of all {@link rolledHosts}. @param hoursBefore widens the range. */

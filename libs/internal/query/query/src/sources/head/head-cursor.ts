@@ -53,12 +53,12 @@ export class HeadCursor {
 
   /** Reads a series of the current match. The head has no sample before its floor. @throws {ClaimLost} */
   read(id: number, span: TimeSpan = this.plan.request): Samples | undefined {
-    const { head, floorMs } = this.plan.heads[this.#head] as PlannedMatches;
+    const { head, floorMs, snapshot } = this.plan.heads[this.#head] as PlannedMatches;
     const { request } = this.plan;
     const isAffected = head.floorMs !== floorMs && request.startMs < head.floorMs;
     if (isAffected && head.mayHaveSamples(id, request.startMs, head.floorMs - 1))
       throw new ClaimLost('the head has evicted samples that a paused query was about to read');
-    return head.read(id, span, this.#buffer, request.firstInstantMs);
+    return (snapshot ?? head).read(id, span, this.#buffer, request.firstInstantMs);
   }
 
   #next(): Match | undefined {

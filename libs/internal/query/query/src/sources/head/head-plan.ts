@@ -1,6 +1,6 @@
 /** Finds the hosts and times of a request that the head has. It does not know the other sources. */
 import type { Missing } from '@ringwatch/replica';
-import { WINDOW_MS, type Steps, type TimeSpan } from '@ringwatch/series-index';
+import { WINDOW_MS, type HeadSnapshot, type Steps, type TimeSpan } from '@ringwatch/series-index';
 import { KeySelection } from '../../model/key-selection.ts';
 import { supportOf } from '../../model/rollup-request.ts';
 import { possibleHostsOf } from '../../model/selector-hosts.ts';
@@ -21,6 +21,8 @@ export interface PlannedMatches {
   readonly head: HostedHead;
   readonly floorMs: number;
   readonly matches: readonly Match[];
+  /** Undefined without imported series, or if the plan reads no samples. */
+  readonly snapshot: HeadSnapshot | undefined;
 }
 
 /** The part of a request that precedes the head, and the pages that have it. */
@@ -39,6 +41,8 @@ export interface HeadView {
   /** Call it after {@link pass}. Undefined if the partition must be scanned. */
   headOf(partition: number): HostedHead | undefined;
   gapsOf(partition: number): readonly Missing[];
+  /** The snapshot lasts from the first call until the end of the query. */
+  snapshotOf(head: HostedHead): HeadSnapshot;
 }
 
 export class HeadPlan {
@@ -176,7 +180,10 @@ export class HeadPlan {
     }
     const matches =
       omittedHosts.size === 0 ? admitted : admitted.filter(({ origin }) => !omittedHosts.has(origin.hostId));
-    this.heads.push({ head, floorMs: head.floorMs, matches });
+    const readsImported =
+      this.needs === 'samples' && matches.some(({ origin }) => origin.kind === 'imported');
+    const snapshot = readsImported ? source.snapshotOf(head) : undefined;
+    this.heads.push({ head, floorMs: head.floorMs, matches, snapshot });
   }
 
   /** Also leaves a range that may have expired, because the head neither filters it nor reports the gap. */

@@ -1,5 +1,6 @@
 /** The head as a source of one query. The query passes the read barrier of each partition once. */
 import type { Missing } from '@ringwatch/replica';
+import type { HeadSnapshot } from '@ringwatch/series-index';
 import { isNeeded, type Past, type PastRequest } from '../../model/past.ts';
 import type {
   BatchStream,
@@ -32,6 +33,8 @@ export class HeadSource implements Source, HeadView {
   /** By partition. */
   readonly #passed = new Map<number, Passed>();
   readonly #passedAll: Passed | undefined;
+  readonly #snapshots = new Map<HostedHead, HeadSnapshot>();
+  #isDisposed = false;
 
   /**
    * @param immediate the barrier of all partitions, if it came with the query.
@@ -107,6 +110,19 @@ export class HeadSource implements Source, HeadView {
 
   gapsOf(partition: number): readonly Missing[] {
     return this.#passed.get(partition)?.gaps ?? NO_GAPS;
+  }
+
+  snapshotOf(head: HostedHead): HeadSnapshot {
+    const snapshot = this.#snapshots.getOrInsertComputed(head, () => head.openSnapshot());
+    // A failed query may have left a selector running.
+    if (this.#isDisposed) snapshot[Symbol.dispose]();
+    return snapshot;
+  }
+
+  /** Closes the snapshots. Call it when the query has ended. */
+  [Symbol.dispose](): void {
+    this.#isDisposed = true;
+    for (const snapshot of this.#snapshots.values()) snapshot[Symbol.dispose]();
   }
 
   async #passBarrier(partitions: readonly number[]): Promise<void> {

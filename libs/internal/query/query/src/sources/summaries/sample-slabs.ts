@@ -1,6 +1,8 @@
 /** Selects the samples between summaries in bounded memory. */
 import { toSpan } from '../../model/hours.ts';
+import { hasOverlappedRun } from '../../model/rolled-series.ts';
 import type { RawPiece } from '../../port/summary-batch.ts';
+import { createBatch, type Batch } from '../batch.ts';
 import type { SourceContext } from '../source-context.ts';
 import type { BatchStream, SeriesRequest, SourceRead, SummaryHints } from '../source.ts';
 
@@ -28,21 +30,50 @@ export async function* selectSlabs(
   for (let start = Math.max(piece.start, sampleRange.start); start < end && !isFull();) {
     const exactRange = { start, end: Math.min(end, start + slabSeconds) };
     let hasSamples = false;
-    for await (const batches of read.selectWrapped({
-      ...request,
-      ...toSpan(exactRange),
-      exactRange,
-      hostIds,
-    })) {
+    const slab = { ...request, ...toSpan(exactRange), exactRange, hostIds };
+    for await (const batches of read.selectWrapped(slab)) {
       hasSamples ||= batches.some(({ series }) =>
         series.some(({ values, condensed }) => values.length > 0 || condensed !== undefined),
       );
-      yield batches;
+      if (batches.some((batch) => findOverlapped(batch).length > 0))
+        yield* replaceOverlapped(read, slab, batches);
+      else yield batches;
     }
     start = exactRange.end;
     if (hasSamples || start >= end) continue;
     const first = await findFirstTimestamp(context, metrics, { start, end, hostIds });
     start = first < end ? Math.min(first, start + floorMinutes(first - start)) : end;
+  }
+}
+
+/** Returns the keys of the series in which two sources have data within one condensed run. */
+function findOverlapped({ series, unit }: Batch): string[] {
+  return series.filter((one) => hasOverlappedRun(one, unit === 's' ? 1_000 : 1)).map(({ key }) => key);
+}
+
+/** Selects the samples of these series: no source condenses a request that names keys. */
+async function* replaceOverlapped(
+  read: SourceRead<SeriesRequest>,
+  slab: SeriesRequest,
+  batches: readonly Batch[],
+): BatchStream {
+  for (const batch of batches) {
+    const metrics = findOverlapped(batch);
+    yield [
+      createBatch(
+        batch,
+        batch.series.filter(({ key }) => !metrics.includes(key)),
+      ),
+    ];
+    if (metrics.length === 0) continue;
+    const request = { ...slab, hostIds: [batch.host.hostId], metrics, reportTimes: undefined };
+    for await (const found of read.selectWrapped(request))
+      yield found.map((one) =>
+        createBatch(
+          one,
+          one.series.filter(({ key }) => metrics.includes(key)),
+        ),
+      );
   }
 }
 
