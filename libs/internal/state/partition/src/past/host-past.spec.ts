@@ -215,3 +215,13 @@ test('a snapshot without pasts gives a host that of its latest report only', () 
     'has',
   ]);
 });
+
+test('a late report within a run moves a change of labels, also after a trim', () => {
+  const bench = new Bench();
+  bench.report(0, 10_000, { env: 'old' });
+  bench.report(20, 10_000, { env: 'new' });
+  bench.control('trim', { before: bench.state.appliedIndex + 1 });
+  bench.report(10, 10_000, { env: 'new' });
+  expect(bench.labelsAt(9)).toEqual({ env: 'old' });
+  expect(bench.labelsAt(10)).toEqual({ env: 'new' });
+});

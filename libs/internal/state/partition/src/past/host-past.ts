@@ -84,6 +84,13 @@ export class HostPast {
     runs.addReport(timeMs, intervalMs, hasUp);
   }
 
+  /** Adds the labels of a report, unless its time lies between two reports that had the same labels. */
+  addMissingLabels(timeMs: number, labels: Labels): void {
+    const period = this.#periods.all.findLast(({ fromMs }) => fromMs <= timeMs);
+    if (period === undefined || period.untilMs < timeMs)
+      this.#periods.addReport(timeMs, labels, () => Infinity);
+  }
+
   /** Whether the time lies between two reports of one run. */
   isWithinRun(timeMs: number): boolean {
     const { all } = this.#runs;
@@ -104,6 +111,13 @@ export class HostPast {
   /** The labels stay, because later reports without labels depend on them. */
   deleteReports(startMs: number, endMs: number): void {
     if (this.#runs.cut(startMs, endMs)) this.addEnd(startMs);
+  }
+
+  /** Removes the labels that only the report of this time has had. */
+  dropLoneLabels(timeMs: number): void {
+    const periods = this.#periods;
+    periods.all = periods.all.filter(({ fromMs, untilMs }) => fromMs !== timeMs || untilMs !== timeMs);
+    periods.changes++;
   }
 
   /** Adds a past from a store or a backup. Its runs replace the estimates of their time. Idempotent. */

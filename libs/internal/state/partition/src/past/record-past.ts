@@ -24,8 +24,11 @@ export function recordReport(host: HostRecord, report: PastReport, arrival: Arri
   const { past, timeline } = host;
   const { timeMs } = report;
   const { seenMs, index, isLate, isFirst } = arrival;
-  // The store probably has a report of this time, which wins.
-  if (isLate && past.isWithinRun(timeMs)) return;
+  // The store may have a report of this time, which wins. Its labels are known, unless it had none.
+  if (isLate && past.isWithinRun(timeMs)) {
+    if (report.labels !== undefined) past.addMissingLabels(timeMs, report.labels);
+    return;
+  }
   const findLoggedMs = (): number =>
     Math.round(
       (timeline.range((timeMs + 0.5) / 1_000, Infinity, 1, index)[0]?.timestamp ?? Infinity) * 1_000,
@@ -55,6 +58,9 @@ export function recordHandover({ past, samples, latestSchema, latestTimestamp }:
 
 /** A host that the restore has retired gets the times of its original retirement. */
 export function restorePast(host: HostRecord, restored: RestoredPast): void {
+  // A restore adds the host's labels to its last report, but a late report may have had newer ones.
+  const lastMs = restored.runs.at(-1)?.lastMs;
+  if (lastMs !== undefined && restored.periods.length > 0) host.past.dropLoneLabels(lastMs);
   host.past.merge(restored);
   if (restored.runs.length > 0) host.past.stored = 'none';
   if (host.retirement !== undefined && restored.retirement !== undefined)
