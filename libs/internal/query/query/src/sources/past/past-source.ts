@@ -3,6 +3,7 @@
  * other stored sources, which know only the present labels, so a result does not depend on its tier.
  * A request that touches no change of labels and no end passes through.
  */
+import { findRun } from '@ringwatch/partition';
 import type { Matcher } from '@ringwatch/promql';
 import { dependsOnHost, keyOfLabels, seriesLabels } from '../../model/host-labels.ts';
 import { findLabelSpans, isRelabelled, targetOf, type LabelSpan, type Past } from '../../model/past.ts';
@@ -49,7 +50,9 @@ export const PAST_SOURCE: Source = {
     if (relabelled.length === 0) return read.slices;
     await read.listWrapped({ ...request, exceptReportsOf: relabelled.map(({ hostId }) => hostId) }, listing);
     const spans = relabelled.flatMap((past) =>
-      findLabelSpans(past, request).map((span) => ({ ...span, past })),
+      findLabelSpans(past, request)
+        .filter((span) => !isSilentIn(past, span))
+        .map((span) => ({ ...span, past })),
     );
     for (const same of Map.groupBy(spans, ({ startMs, endMs }) => `${startMs} ${endMs}`).values())
       if (!isListingFull(listing)) await listSpan(read, same, listing);
@@ -77,6 +80,12 @@ function toAnyLabels(
     hostIds: pasts.map(({ hostId }) => hostId),
     origin: 'reported',
   };
+}
+
+/** A listing counts whole chunks, so it would give such a span the series of the next one. */
+function isSilentIn({ runs }: Past, { startMs, endMs }: LabelSpan): boolean {
+  const run = runs[findRun(runs, endMs)];
+  return run !== undefined && run.source !== 'estimated' && run.lastMs < startMs;
 }
 
 /** @param spans have the same times. */
