@@ -120,9 +120,6 @@ interface ReceiverKind {
   readonly fields: readonly string[];
 }
 
-/** A page must open an incident for each host. */
-const PER_HOST = 'group_by: [alertname, instance]';
-
 export const RECEIVER_KINDS = {
   slack: {
     title: 'Slack',
@@ -146,7 +143,7 @@ export const RECEIVER_KINDS = {
       field: 'routing_key_file',
       extension: 'key',
     },
-    fields: ['matchers: severity="critical"', PER_HOST],
+    fields: ['matchers: severity="critical"'],
   },
   webhook: {
     title: 'Webhook',

@@ -81,7 +81,7 @@ async function screenshot(page: Page, name: string): Promise<void> {
 beforeAll(async () => {
   await once(pagerDuty.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(pagerDuty.address() as AddressInfo).port}`;
-  const receivers = [{ name: 'pager', group_by: ['alertname', 'instance'] }, { name: 'old' }].map((own) => {
+  const receivers = [{ name: 'pager' }, { name: 'old', group_by: ['alertname'] }].map((own) => {
     writeFileSync(join(folder, own.name), own.name);
     return {
       ...own,

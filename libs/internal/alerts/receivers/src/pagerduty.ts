@@ -12,6 +12,11 @@ export interface PagerDutySettings extends Endpoint, MessageTemplates {
 }
 
 export const PAGERDUTY_URL = 'https://events.pagerduty.com/v2/enqueue';
+/** The default: an incident per alert name and host, and a limit for an outage of many hosts. */
+export const INCIDENT_GROUPING: Pick<MessageReceiver, 'groupBy' | 'groupsMax'> = {
+  groupBy: ['alertname', 'host', 'host_name', 'instance'],
+  groupsMax: 10,
+};
 /** The most severe first. */
 const SEVERITIES = ['critical', 'error', 'warning', 'info'];
 /** PagerDuty pages for this severity by default, so an unknown severity is not overlooked. */

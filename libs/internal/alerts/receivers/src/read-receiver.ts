@@ -6,7 +6,7 @@ import { readHttp, readTls } from '@ringwatch/scrape/prometheus';
 import { emailSender, TLS_MODES, type EmailSettings } from './email.ts';
 import { MARKUPS } from './markup.ts';
 import type { MessageTemplates } from './message-templates.ts';
-import { findGroupingRisk, PAGERDUTY_URL, pagerDutySender } from './pagerduty.ts';
+import { findGroupingRisk, INCIDENT_GROUPING, PAGERDUTY_URL, pagerDutySender } from './pagerduty.ts';
 import { toPost, type Endpoint } from './post-json.ts';
 import { readSlack } from './read-slack.ts';
 import type { ReceiverFields } from './receiver-fields.ts';
@@ -56,7 +56,8 @@ export async function readReceiver(
   if (type === 'webhook' && GROUPING_FIELDS.filter((field) => fields.has(field)).length === 0)
     return { kind: type, ...shared, post: toPost(await readEndpoint(fields, defaults)) };
   const { send, recipients } = await readSender(type, fields, defaults);
-  const groupBy = readGroupBy(fields);
+  const opensIncidents = type === 'pagerduty' && !fields.has('group_by');
+  const { groupBy, groupsMax } = opensIncidents ? INCIDENT_GROUPING : { groupBy: readGroupBy(fields) };
   return {
     kind: 'message',
     ...shared,
@@ -64,6 +65,7 @@ export async function readReceiver(
     destination: JSON.stringify([name, type, recipients, type === 'pagerduty' ? groupBy : undefined]),
     send,
     groupBy,
+    groupsMax,
     hint: type === 'pagerduty' ? findGroupingRisk({ groupBy, filter: shared.filter }) : undefined,
     groupWaitMs: fields.durationMs('group_wait', { usual: '30s', min: '0s', max: '1h' }),
     groupIntervalMs: fields.durationMs('group_interval', { usual: '5m', min: '0s', max: '1h' }),

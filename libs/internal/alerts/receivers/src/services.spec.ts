@@ -163,11 +163,12 @@ test('PagerDuty has one incident per group, until no alert of it is open', async
 });
 
 test.each([
-  [{}, 'set group_by: [alertname, instance]'],
+  [{}, undefined],
+  [{ group_by: ['alertname'] }, 'set group_by: [alertname, instance]'],
   [{ matchers: 'severity="critical", team="db"', group_by: ['team'] }, 'set group_by: [team, instance]'],
   [{ group_by: ['alertname', 'instance'] }, undefined],
   [{ group_by: ['...'] }, undefined],
-  [{ matchers: 'alertname!="HostOffline"' }, undefined],
+  [{ matchers: 'alertname!="HostOffline"', group_by: ['alertname'] }, undefined],
 ])('a PagerDuty receiver with %j has the hint %s', async (fields, remedy) => {
   const { hint } = await openReceiver('http://127.0.0.1', {
     type: 'pagerduty',
@@ -175,6 +176,14 @@ test.each([
     ...fields,
   });
   expect(hint?.split('; ')[1]).toBe(remedy);
+});
+
+test('PagerDuty has an incident per host and alert name, and a limit, unless group_by is set', async () => {
+  const fields = { type: 'pagerduty', routing_key_file: 'key', url: 'http://127.0.0.1' };
+  const usual = await openReceiver('http://127.0.0.1', fields);
+  expect(usual).toMatchObject({ groupBy: ['alertname', 'host', 'host_name', 'instance'], groupsMax: 10 });
+  const own = await openReceiver('http://127.0.0.1', { ...fields, group_by: ['team'] });
+  expect(own).toMatchObject({ groupBy: ['team'], groupsMax: undefined });
 });
 
 test('a label stays inside its JSON string, and a failing string has the default text', async () => {

@@ -67,6 +67,12 @@ export class AlertGroup {
     return this.#members.has(fingerprint);
   }
 
+  /** Whether the group has this period of the alert, or an earlier period that has not ended. */
+  follows({ fingerprint, startsAtMs }: OutgoingAlert): boolean {
+    const known = this.#members.get(fingerprint)?.alert;
+    return known !== undefined && (known.startsAtMs === startsAtMs || !known.isResolved);
+  }
+
   deliveryOf({ fingerprint }: OutgoingAlert): Delivery | undefined {
     return this.ledger.read(this.keyPrefix + fingerprint);
   }

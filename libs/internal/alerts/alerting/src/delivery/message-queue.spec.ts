@@ -399,3 +399,30 @@ test('an alert from the future is repeated, resolved and sent again after the co
   expect(await after(10)).toEqual(['Down +a -']);
   expect(postsTo('webhook').slice(3)).toEqual(['webhook resolved', 'webhook firing']);
 });
+
+test('an outage of many hosts opens a limited number of groups, and a later host gets its own', async () => {
+  const { fire, resolve, after, notifier } = setUp({ groupBy: ['alertname', 'instance'], groupsMax: 2 });
+  const brief = (messages: string[]): string[] => messages.map((message) => message.replace(/^\S+ /, ''));
+  for (const host of 'abcde') fire(host);
+  expect(brief(await after(20))).toEqual(['+a -', '+b -', '+cde -']);
+  fire('f');
+  expect(brief(await after(10))).toEqual(['+f -']);
+  notifier.clear();
+  for (const host of 'abd') resolve(host);
+  expect(brief(await after(10))).toEqual(['+ -a', '+ -b', '+ce -d']);
+});
+
+test('a webhook that is added later gets only the firing alerts', async () => {
+  const { fire, resolve, after, notifier } = setUp();
+  for (const host of 'ab') fire(host);
+  await after(2);
+  resolve('a');
+  await after(2);
+  const received: string[] = [];
+  const post = async (body: string): Promise<void> => {
+    for (const { labels, status } of JSON.parse(body).alerts) received.push(`${labels.instance} ${status}`);
+  };
+  notifier.configure({ receivers: [...notifier.receivers, { kind: 'webhook', name: 'second', post }] });
+  await after(20);
+  expect(received).toEqual(['b firing']);
+});

@@ -9,6 +9,7 @@ import { backoffMs, sleep } from '@ringwatch/kernel';
 import type { AlertLabels } from '../rule.ts';
 import { AlertGroup, type GroupPlan } from './alert-group.ts';
 import { formatGroup, type GroupMessage, type MessageReason } from './group-message.ts';
+import { periodKeyOf, sharedLabelsOf, sharedPrefixOf } from './incident-limit.ts';
 import { attempt, Refusal, type MessageReceiver, type SendResult } from './receiver.ts';
 import {
   keyPrefixOf,
@@ -23,6 +24,7 @@ import {
 interface Group {
   readonly key: string;
   readonly labels: AlertLabels;
+  readonly isShared: boolean;
   readonly alerts: AlertGroup;
   /** When to check whether a message is needed. */
   reviewAtMs: number;
@@ -81,8 +83,10 @@ export class MessageQueue implements ReceiverQueue {
     const { clock, queuedMax } = this.context;
     let size = [...this.#groups.values()].reduce((sum, group) => sum + group.alerts.size, 0);
     const names = new Set<string | undefined>();
+    const shared = this.#findShared(alerts);
+    const keyPrefix = keyPrefixOf(this.receiver);
     for (const alert of alerts) {
-      const group = this.#groupOf(alert);
+      const group = this.#groupOf(alert, shared.has(alert), keyPrefix);
       const before = group.alerts.size;
       const { alertname } = alert.labels;
       // A full queue still accepts one alert per name, so that a flood hides no other rule.
@@ -117,13 +121,46 @@ export class MessageQueue implements ReceiverQueue {
     return Object.fromEntries(Object.entries(labels).filter(([name]) => groupBy.includes(name)));
   }
 
-  #groupOf(alert: OutgoingAlert): Group {
-    const labels = this.#labelsOf(alert);
+  /** Returns the alerts that belong to a shared group (incident-limit.ts). */
+  #findShared(alerts: readonly OutgoingAlert[]): ReadonlySet<OutgoingAlert> {
+    const { groupsMax } = this.receiver;
+    const shared = new Set<OutgoingAlert>();
+    if (groupsMax === undefined || alerts.length === 0) return shared;
+    const ledger = this.context.ledger();
+    const ownPrefix = keyPrefixOf(this.receiver);
+    const belongs = (alert: OutgoingAlert, labels: AlertLabels, prefix: string): boolean => {
+      const state = ledger.read(prefix + alert.fingerprint)?.state ?? 'resolved';
+      return state !== 'resolved' || (this.#groups.get(formatGroup(labels))?.alerts.follows(alert) ?? false);
+    };
+    const separate = new Map<string, Set<string>>();
+    const keysOf = (alert: OutgoingAlert): Set<string> => separate.getOrInsert(periodKeyOf(alert), new Set());
+    for (const group of this.#groups.values())
+      if (!group.isShared) for (const alert of group.alerts.alerts) keysOf(alert).add(group.key);
+
+    const unassigned: OutgoingAlert[] = [];
+    for (const alert of alerts) {
+      const labels = this.#labelsOf(alert);
+      if (belongs(alert, sharedLabelsOf(alert), sharedPrefixOf(ownPrefix))) shared.add(alert);
+      else if (belongs(alert, labels, ownPrefix)) keysOf(alert).add(formatGroup(labels));
+      else if (!alert.isResolved) unassigned.push(alert);
+    }
+    for (const alert of unassigned) {
+      const keys = keysOf(alert);
+      const key = formatGroup(this.#labelsOf(alert));
+      if (keys.size < groupsMax || keys.has(key)) keys.add(key);
+      else shared.add(alert);
+    }
+    return shared;
+  }
+
+  #groupOf(alert: OutgoingAlert, isShared: boolean, keyPrefix: string): Group {
+    const labels = isShared ? sharedLabelsOf(alert) : this.#labelsOf(alert);
     const key = formatGroup(labels);
     const group = this.#groups.get(key) ?? {
       key,
       labels,
-      alerts: new AlertGroup(this.context.ledger(), keyPrefixOf(this.receiver)),
+      isShared,
+      alerts: new AlertGroup(this.context.ledger(), isShared ? sharedPrefixOf(keyPrefix) : keyPrefix),
       reviewAtMs: -Infinity,
       dueAtMs: Infinity,
       sentAtMs: undefined,

@@ -73,8 +73,11 @@ export class NotifierQueue implements ReceiverQueue {
 
   add(alerts: readonly OutgoingAlert[]): void {
     const { queuedMax } = this.context;
+    this.#webhook?.register();
     for (const alert of alerts) {
       this.#webhook?.firing.record(alert);
+      const isMissed = this.#webhook?.isMissed(alert) ?? false;
+      if (isMissed && !this.#entries.has(keyOf(alert, true))) this.#enqueue({ ...alert, isResolved: false });
       const isDelivered = this.#webhook?.isDelivered(alert) ?? false;
       if (!isDelivered) this.#enqueue(alert);
     }

@@ -72,10 +72,12 @@ test('Alertmanager gets every repetition, and a webhook only changes and a remin
 
 test("a webhook gets Alertmanager's payload, with one alert name per request", async () => {
   const { clock, bodies, notifier, alert, hooked } = setUp();
+  notifier.send([alert('b')]);
+  await clock.advance(100);
   notifier.send([alert('a'), alert('x', false, 'Other'), alert('b', true)]);
   await clock.advance(100);
-  expect(hooked()).toEqual([['a firing', 'b resolved'], ['x firing']]);
-  const first = bodies['webhook']![0]!;
+  expect(hooked()).toEqual([['b firing'], ['a firing', 'b resolved'], ['x firing']]);
+  const first = bodies['webhook']![1]!;
   expect(first).toMatchObject({ version: '4', status: 'firing', groupLabels: { alertname: 'Down' } });
   expect([first.commonLabels, first.commonAnnotations]).toEqual([{ alertname: 'Down' }, {}]);
   expect(first.alerts[0]).toMatchObject({

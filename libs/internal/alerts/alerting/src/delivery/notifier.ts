@@ -15,6 +15,7 @@ import type { AlertLabels, AlertNotice } from '../rule.ts';
 import type { SilenceIndex } from '../silences/silence-index.ts';
 import { DeliveryLedger, type DeliveryLog } from './delivery-ledger.ts';
 import { fingerprintOf } from './fingerprint.ts';
+import { sharedPrefixOf } from './incident-limit.ts';
 import { MessageQueue } from './message-queue.ts';
 import { NotifierQueue } from './notifier-queue.ts';
 import type { Receiver } from './receiver.ts';
@@ -232,9 +233,10 @@ function selectAlerts(
     });
   }
   const keyPrefix = keyPrefixOf(receiver);
+  const prefixes = [keyPrefix, sharedPrefixOf(keyPrefix)];
   // A reload may have narrowed the matchers since the receiver got the firing alert.
   const closesIncident = ({ isResolved, fingerprint }: OutgoingAlert): boolean =>
-    isResolved && ledger.read(keyPrefix + fingerprint)?.state === 'firing';
+    isResolved && prefixes.some((prefix) => ledger.read(prefix + fingerprint)?.state === 'firing');
   const isAccepted = (alert: OutgoingAlert): boolean => receiver.filter?.matches(alert.labels) ?? true;
   return alerts.filter((alert) => !isHeartbeat(alert) && (isAccepted(alert) || closesIncident(alert)));
 }

@@ -41,6 +41,8 @@ export interface MessageReceiver extends NamedReceiver {
   readonly kind: 'message';
   /** The labels whose values the alerts of a group share. */
   readonly groupBy: readonly string[] | 'all';
+  /** The limit on separate groups per alert name and period (incident-limit.ts). Default: none. */
+  readonly groupsMax?: number | undefined;
   /** The time from a change to its message, in which further changes join it. */
   readonly groupWaitMs: number;
   /** The minimum time between two messages of a group. */

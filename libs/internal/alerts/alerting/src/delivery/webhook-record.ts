@@ -8,16 +8,20 @@ import { keyPrefixOf, type OutgoingAlert, type QueueContext } from './receiver-q
 
 /** A webhook is reminded of a firing alert at Alertmanager's default `repeat_interval`. */
 const REMINDER_MS = 4 * 3_600_000;
+/** Stands for a fingerprint in the key of the record whose start is the time when the receiver was added. */
+const ADDED = 'added';
 
 export class WebhookRecord {
   readonly firing = new FiringAlerts();
   readonly #keyPrefix: string;
+  readonly #openedAtMs: number;
 
   constructor(
     private readonly queue: { readonly receiver: ApiReceiver },
     private readonly context: QueueContext,
   ) {
     this.#keyPrefix = keyPrefixOf(queue.receiver);
+    this.#openedAtMs = context.clock.nowMs();
   }
 
   isDelivered(alert: OutgoingAlert): boolean {
@@ -26,6 +30,23 @@ export class WebhookRecord {
     if (isFromFuture(delivery.atMs, this.context.clock.nowMs())) return false;
     if (alert.isResolved) return delivery.state === 'resolved';
     return delivery.state === 'firing' && this.context.clock.nowMs() - delivery.atMs < REMINDER_MS;
+  }
+
+  /** Records since when the receiver exists, unless an earlier leader has. */
+  register(): void {
+    const ledger = this.context.ledger();
+    const key = this.#keyPrefix + ADDED;
+    if (ledger.read(key) === undefined) ledger.record([[key, 'due', this.#openedAtMs]]);
+  }
+
+  /** Whether the receiver needs an alert that has ended before it was confirmed, as during a failover. */
+  isMissed(alert: OutgoingAlert): boolean {
+    if (!alert.isResolved || this.isDelivered(alert)) return false;
+    const ledger = this.context.ledger();
+    const state = this.#read(alert)?.state;
+    if (state !== undefined) return state !== 'firing';
+    const addedAtMs = ledger.read(this.#keyPrefix + ADDED)?.startsAtMs ?? Infinity;
+    return ledger.covers(alert) && alert.endsAtMs >= addedAtMs;
   }
 
   /**
@@ -43,7 +64,9 @@ export class WebhookRecord {
     const selected = new Set(
       alerts.filter((alert, i) => {
         const isWithheld = withheld.has(latest[i] as OutgoingAlert);
-        return alert.isResolved ? sendsResolved && (this.#isOpen(alert) || !isWithheld) : !isWithheld;
+        if (!alert.isResolved) return !isWithheld;
+        const precedesLedger = this.#read(alert) === undefined && !ledger.covers(alert);
+        return sendsResolved && (this.#isOpen(alert) || (precedesLedger && !isWithheld));
       }),
     );
     const dismissed = alerts.filter((alert) => alert.isResolved && !selected.has(alert));
