@@ -116,10 +116,11 @@ function urgencyOf({ state, labels }: Alert): number {
   return (state === 'firing' ? 0 : SEVERITIES.length + 1) + (severity < 0 ? SEVERITIES.length : severity);
 }
 
-function describeState({ state, isSilenced, inhibitedBy, isForwarded }: Alert): string {
-  if (isSilenced !== true && inhibitedBy === undefined) return state;
+function describeState({ state, annotations, isSilenced, inhibitedBy, isForwarded }: Alert): string {
+  const shown = 'data_missing' in annotations ? `${state}, data missing` : state;
+  if (isSilenced !== true && inhibitedBy === undefined) return shown;
   const reason = isSilenced === true ? 'silenced' : `inhibited by ${inhibitedBy?.['alertname']}`;
-  return `${state}, ${reason}${isForwarded === true ? ' except in Alertmanager' : ''}`;
+  return `${shown}, ${reason}${isForwarded === true ? ' except in Alertmanager' : ''}`;
 }
 
 function tableOf(alerts: readonly Alert[]): string {

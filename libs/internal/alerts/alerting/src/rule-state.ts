@@ -23,6 +23,8 @@ export interface Alert extends StoredAlert {
   readonly isReported?: boolean | undefined;
   /** As in {@link RuleSample}, and not committed either. */
   readonly hostId?: string | undefined;
+  /** The first evaluation after the return of a held alert's machine. It is not committed. */
+  readonly returnedAtMs?: number | undefined;
 }
 
 /** The alerts of one rule, by {@link alertIdOf}. */
@@ -37,6 +39,8 @@ export interface RuleSample {
   readonly isReported?: boolean | undefined;
   /** The host whose share the sample uses, in a rule with the isolation `hosts`. */
   readonly hostId?: string | undefined;
+  /** `due` from one interval after that host's last report, and `late` once it is no longer online. */
+  readonly lateness?: 'due' | 'late' | undefined;
 }
 
 export interface RuleEvaluation {

@@ -88,7 +88,7 @@ export class AlertStore {
       if (!alerts.has(id)) changeWithCapacity(jsonBytesOf(labels)).remove.push(labels);
     for (const [id, alert] of alerts) {
       if (hasSameState(alert, committed?.alerts.get(id))) continue;
-      const { isReported: _isReported, hostId: _hostId, ...stored } = alert;
+      const { isReported: _isReported, hostId: _hostId, returnedAtMs: _returnedAtMs, ...stored } = alert;
       changeWithCapacity(jsonBytesOf(stored)).set.push(stored);
     }
     if (committed !== undefined && committed.definition !== origin.definition) changeWithCapacity(0);
@@ -103,7 +103,7 @@ function hasSameState(alert: Alert, other: Alert | undefined): boolean {
     alert.firedAtMs === other.firedAtMs &&
     alert.keepFiringSinceMs === other.keepFiringSinceMs &&
     alert.resolvedAtMs === other.resolvedAtMs &&
-    DATA_MISSING in alert.annotations === DATA_MISSING in other.annotations
+    alert.annotations[DATA_MISSING] === other.annotations[DATA_MISSING]
   );
 }
 

@@ -1,7 +1,9 @@
 import { silentLogger, sleep, type Fault } from '@ringwatch/kernel';
-import { FakeClock } from '@ringwatch/kernel/fake';
+import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import type { RequestHistograms, SampleBatch } from '@ringwatch/samples';
 import { onTestFinished } from 'vitest';
+import { Notifier } from '../delivery/notifier.ts';
+import type { Receiver } from '../delivery/receiver.ts';
 import { stateOf, type RuleSample } from '../rule-state.ts';
 import type { AlertNotice, Rule } from '../rule.ts';
 import { compileTemplate } from '../template/template.ts';
@@ -49,10 +51,13 @@ export class Bench {
   /** Runs before each write, and can delay or fail it. */
   beforeWrite = (): Promise<void> => sleep(this.clock, 1);
   evaluator: RuleEvaluator;
+  notifier: Notifier | undefined;
 
   constructor(
     public rules: readonly Rule[],
     private readonly limits: Partial<AlertLimits> = {},
+    /** If there are any, each leader has a real notifier, and `sent` stays empty. */
+    public receivers: readonly Receiver[] = [],
   ) {
     this.evaluator = this.startLeader();
   }
@@ -80,7 +85,10 @@ export class Bench {
       this.written.push(...samplesIn(batch), ...(histograms ? samplesIn(histograms.batch) : []));
       return histograms?.invalid?.first;
     };
-    const notifier = { send: (alerts: readonly AlertNotice[]) => this.sent.push(...alerts), clear: () => 0 };
+    const { receivers } = this;
+    const delivery = { receivers, log, clock, random: new SeededRandom(1), logger: silentLogger };
+    this.notifier = receivers.length > 0 ? new Notifier(delivery) : undefined;
+    const notifier = this.notifier ?? { send: (alerts: readonly AlertNotice[]) => this.sent.push(...alerts), clear: () => 0 };
     const limits = { ...ALERT_LIMITS, ...this.limits };
     const evaluator = new RuleEvaluator({
       log,

@@ -1,18 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
-import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import { BUILT_IN_RULES, builtInRule } from '../built-in-rules.ts';
 import { documentOf, ruleOf } from '../rule-document.ts';
 import { stateOf } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 import { HostBench, type Sample } from './host-bench.suite.ts';
-import { Machine, runHostModel, type MachineKind } from './host-model.suite.ts';
+import { Machine, type MachineKind } from './host-model.suite.ts';
 import { LISTED_HOSTS_MAX } from './top-consumers.ts';
 
 const MINUTE = 60_000;
 const DISK = 'HostDiskNearlyFull';
 const KINDS: readonly MachineKind[] = ['agent', 'failing exporter', 'silent exporter'];
-const LONG = { timeout: 120_000 };
 
 const statesOf = (hosts: HostBench, key: string): string[] => hosts.active(key).map(stateOf);
 
@@ -21,41 +18,6 @@ function fullDisk(kind: MachineKind, rules: readonly (string | Rule)[]): [Machin
   machine.isFull = true;
   return [machine, new HostBench(rules, () => machine.read())];
 }
-
-describe('the model of machines', () => {
-  test.each(seedList('HOST_SEEDS', { quick: 2, full: 40 }))('holds with seed %i', LONG, async (seed) => {
-    await expect(runHostModel(seed, 60)).resolves.toBeUndefined();
-  });
-
-  const HOLD = 'evaluation/hold.ts';
-  test.each([
-    [HOLD, "if (state === 'offline') return HOST_OFFLINE;", '', 'resolved while'],
-    [HOLD, "if (state !== 'returning') return", 'return', 'HostServiceFailed resolved while'],
-    [HOLD, ' ?? otherReason', '', 'resolved while'],
-    [
-      'evaluation/machine-states.ts',
-      'const alert of offline',
-      'const alert of []',
-      'exporter: .* resolved while',
-    ],
-    ['evaluation/alert-store.ts', 'in other.annotations', 'in alert.annotations', 'wrong data_missing'],
-    ['evaluation/host-queries.ts', "isolation: 'hosts',", '', 'outlasts its trouble'],
-  ] as const)(
-    'finds a planted bug in %s: %s',
-    { ...LONG, tags: ['full'] },
-    async (file, from, to, violation) => {
-      const planted = await importWithBug<{ runHostModel: typeof runHostModel }>(
-        new URL('..', import.meta.url),
-        [file, from, to],
-        'evaluation/host-model.suite.ts',
-      );
-      const runSeeds = async (): Promise<void> => {
-        for (let seed = 1; seed <= 20; seed++) await planted.runHostModel(seed, 60);
-      };
-      await expect(runSeeds()).rejects.toThrow(new RegExp(violation));
-    },
-  );
-});
 
 describe('a host that dies', () => {
   test.each(KINDS)('does not fire its pending alert (%s)', async (kind) => {

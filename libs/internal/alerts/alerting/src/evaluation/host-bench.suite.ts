@@ -1,6 +1,7 @@
 /** The evaluator with real built-in rules, whose queries run on recorded samples in steps of 15 s. */
 import { evaluate, MemorySource, parse, type Labels } from '@ringwatch/promql';
 import { builtInRule } from '../built-in-rules.ts';
+import type { Receiver } from '../delivery/receiver.ts';
 import { stateOf, type Alert, type RuleSample } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 import { Bench } from './bench.suite.ts';
@@ -16,6 +17,7 @@ export class HostBench {
   readonly bench: Bench;
   /** The rules about hosts omit these hosts, as the query thread does. */
   readonly retired = new Set<string>();
+  readonly lateness = new Map<string, RuleSample['lateness']>();
   readonly #series = new Map<string, { labels: Labels; samples: [number, number | 'stale'][] }>();
   readonly #trees = new Map<string, ReturnType<typeof parse>>();
   #source = new MemorySource();
@@ -24,9 +26,12 @@ export class HostBench {
   constructor(
     rules: readonly (string | Rule)[],
     private readonly read: () => readonly Sample[],
+    receivers: readonly Receiver[] = [],
   ) {
     this.bench = new Bench(
       rules.map((rule) => (typeof rule === 'string' ? (builtInRule(rule) as Rule) : rule)),
+      {},
+      receivers,
     );
     this.bench.samplesOf = (query) => this.#evaluate(query);
   }
@@ -61,12 +66,13 @@ export class HostBench {
     for (const { labels, samples } of this.#series.values()) this.#source.add(labels, samples);
   }
 
-  async #evaluate({ expression, timeMs, isolation }: RuleQuery): Promise<RuleSample[]> {
+  async #evaluate({ expression, timeMs, isolation, marksLateHosts }: RuleQuery): Promise<RuleSample[]> {
     const tree = this.#trees.get(expression) ?? parse(expression);
     this.#trees.set(expression, tree);
     const { value } = await evaluate(tree, { source: this.#source, time: timeMs });
     const samples = ('series' in value ? value.series : []).map(({ labels, values }) => {
-      return { labels, value: values[0] as number };
+      const lateness = marksLateHosts ? this.lateness.get(labels['instance'] ?? '') : undefined;
+      return { labels, value: values[0] as number, lateness };
     });
     return samples.filter(
       ({ labels }) => isolation !== 'hosts' || !this.retired.has(labels['instance'] ?? ''),

@@ -10,9 +10,10 @@ import { HOST_OFFLINE } from '../built-in/hosts.ts';
 import { stateOf, type Alert, type RuleSample } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 import type { AlertStore } from './alert-store.ts';
+import { inputsOf, type HoldEvidence } from './hold.ts';
 import { HostAlerts } from './host-alerts.ts';
 import { hostIdOf, MachineStates } from './machine-states.ts';
-import type { RuleQueryResult, RunRuleQuery } from './ports.ts';
+import type { RuleQuery, RuleQueryResult, RunRuleQuery } from './ports.ts';
 import { describeConsumer, topConsumersExpr } from './top-consumers.ts';
 
 /** Per query. It allows for each host of a large fleet. */
@@ -30,7 +31,7 @@ const SHARED_TIMES_MAX = 8;
 type Outcome = Pick<RuleQueryResult, 'samples' | 'gaps'> & { readonly fault?: Fault };
 
 export class HostQueries {
-  /** The queries of the latest evaluation times, by time and expression. */
+  /** The queries of the latest evaluation times, by time and request. */
   readonly #shared = new Map<number, Map<string, Promise<Outcome>>>();
 
   constructor(
@@ -59,10 +60,17 @@ export class HostQueries {
   }
 
   /** Never rejects. */
-  async findMachines(rule: Rule, timeMs: number): Promise<MachineStates | Fault> {
+  async readEvidence(part: keyof HoldEvidence, rule: Rule, timeMs: number): Promise<HoldEvidence | Fault> {
+    const queryMs = timeMs - (rule.queryOffsetMs ?? 0);
+    if (part === 'values') {
+      // A failure only prolongs a hold up to its limit.
+      const { isolation } = rule;
+      const { samples } = await this.#query(inputsOf(rule).unfiltered, queryMs, { isolation });
+      return { values: samples };
+    }
     // Gaps are ignored, because `up` is partial throughout an outage of the history's store.
-    const { samples, fault } = await this.#query(HOST_LIVENESS, timeMs - (rule.queryOffsetMs ?? 0));
-    return fault ?? new MachineStates(samples, this.#listActive(HOST_OFFLINE));
+    const { samples, fault } = await this.#query(HOST_LIVENESS, queryMs, { marksLateHosts: true });
+    return fault ?? { machines: new MachineStates(samples, this.#listActive(HOST_OFFLINE)) };
   }
 
   #listActive(key: string): Alert[] {
@@ -81,14 +89,14 @@ export class HostQueries {
     return new Map(samples.map((sample) => [hostIdOf(sample), describeConsumer(consumer, sample)]));
   }
 
-  #query(expression: string, timeMs: number): Promise<Outcome> {
+  #query(expression: string, timeMs: number, fields: Partial<RuleQuery> = {}): Promise<Outcome> {
     const outcomes = this.#shared.getOrInsert(timeMs, new Map());
     if (this.#shared.size > SHARED_TIMES_MAX) this.#shared.delete(this.#shared.keys().next().value as number);
-    return outcomes.getOrInsertComputed(expression, () => this.#execute(expression, timeMs));
+    return outcomes.getOrInsertComputed(JSON.stringify([expression, fields]), () => this.#execute(expression, timeMs, fields));
   }
 
   /** A failure is a gap. */
-  async #execute(expression: string, timeMs: number): Promise<Outcome> {
+  async #execute(expression: string, timeMs: number, fields: Partial<RuleQuery>): Promise<Outcome> {
     const request = {
       client: 'rules about hosts',
       expression,
@@ -96,6 +104,7 @@ export class HostQueries {
       samplesMax: SAMPLES_MAX,
       templates: [],
       isolation: 'hosts',
+      ...fields,
     } as const;
     const result = await this.options.query(request, this.signal).catch(toFault);
     if (!(result instanceof Fault)) return result;

@@ -26,7 +26,7 @@ export class MachineStates {
   constructor(liveness: readonly RuleSample[], offline: readonly Alert[]) {
     for (const sample of liveness) {
       const state = STATES.find((each) => LIVENESS[each] === sample.value) ?? 'online';
-      this.#add(sample, state);
+      this.#add(sample, findWorst([state, sample.lateness]) ?? state);
     }
     for (const alert of offline)
       if (!this.#sources.has(alert.labels['instance'] ?? '')) this.#add(alert, 'offline');
@@ -34,8 +34,7 @@ export class MachineStates {
 
   /** Returns undefined if the alert is about no machine, or about a retired or deleted machine. */
   stateOf(alert: Subject): MachineState | undefined {
-    const states = this.#sourcesOf(alert).map(({ state }) => state);
-    return STATES.find((state) => states.includes(state));
+    return findWorst(this.#sourcesOf(alert).map(({ state }) => state));
   }
 
   #add({ labels: { instance = '', job = '' } }: Subject, state: MachineState): void {
@@ -56,6 +55,10 @@ export class MachineStates {
     if (ofJob.length > 0) return ofJob;
     return agents.length > 0 ? agents : exporters;
   }
+}
+
+function findWorst(states: readonly (MachineState | undefined)[]): MachineState | undefined {
+  return STATES.find((state) => states.includes(state));
 }
 
 /** Returns '' for an alert that names no host. A committed alert has only its labels. */

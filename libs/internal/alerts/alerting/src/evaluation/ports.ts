@@ -45,6 +45,8 @@ export interface RuleQuery {
   readonly isolation?: Rule['isolation'];
   /** With the isolation `hosts`, the query ignores the `ALERTS` series of all other alerts. */
   readonly alertDigests?: readonly string[];
+  /** With the isolation `hosts`, requests {@link RuleSample.lateness}. */
+  readonly marksLateHosts?: boolean;
 }
 
 export interface RuleQueryResult {

@@ -19,7 +19,7 @@ export class RepeatModel {
   /** By series: the time of its last resolution. */
   readonly #resolvedAtMs = new Map<string, number>();
 
-  /** @param isPerson a message lists known alerts beside new ones, and a resolution must follow its alert. */
+  /** @param isPerson a message lists known alerts beside new ones. */
   constructor(
     private readonly clock: Clock,
     private readonly isPerson: boolean,
@@ -40,7 +40,7 @@ export class RepeatModel {
       ...repeats
         .filter(({ isResolved }) => isResolved || !isNews)
         .map((alert) => `${keyOf(alert)} was repeated`),
-      ...(this.isPerson ? unknown : []).map((alert) => `${keyOf(alert)} ends an alert that was never sent`),
+      ...unknown.map((alert) => `${keyOf(alert)} ends an alert that was never sent`),
     ];
   }
 

@@ -18,7 +18,7 @@ import type { Rule } from '../rule.ts';
 import type { AlertStore, RuleRecord } from './alert-store.ts';
 import { BlockedHosts, type FindBlockedHosts } from './blocked-hosts.ts';
 import { lookupOf } from './expansion.ts';
-import { Hold } from './hold.ts';
+import { Hold, type HoldEvidence } from './hold.ts';
 import type { HostAlerts } from './host-alerts.ts';
 import type { HostQueries } from './host-queries.ts';
 import type { RuleQueryResult, RuleSource } from './ports.ts';
@@ -38,7 +38,7 @@ export class RuleRunner {
     private readonly source: RuleSource,
     private readonly clock: Clock,
     private readonly signal: AbortSignal,
-    private readonly hostQueries: Pick<HostQueries, 'findMachines'>,
+    private readonly hostQueries: Pick<HostQueries, 'readEvidence'>,
     findBlockedHosts?: FindBlockedHosts,
   ) {
     for (const key of store.keys) this.#inherited.set(key, store.read(key));
@@ -61,7 +61,7 @@ export class RuleRunner {
       const known = before?.alerts ?? NO_ALERTS;
       const isUnconfirmed = (id: string): boolean => {
         if (isInherited(id)) return true;
-        return hosts !== undefined && !hosts.firesWhileOffline && hold.isOffline(known.get(id) as Alert);
+        return hosts !== undefined && !hosts.firesWhileOffline && hold.isSilent(known.get(id) as Alert);
       };
       const isHeld = (id: string): boolean => {
         const alert = known.get(id) as Alert;
@@ -71,14 +71,17 @@ export class RuleRunner {
       return hold.annotate(stepRule(rule, known, { timeMs, samples, ...lookup, isHeld, isUnconfirmed }));
     };
 
-    // The machines are queried only if an alert's transition depends on them.
-    const withoutMachines = new Hold(rule, timeMs);
-    let stepped = step(withoutMachines);
-    if (withoutMachines.needsMachines) {
-      const machines = await this.hostQueries.findMachines(rule, timeMs);
-      if (machines instanceof Fault) gaps.push(`the state of the hosts is unknown: ${machines.detail}`);
+    let evidence: HoldEvidence = {};
+    let hold = new Hold(rule, timeMs, evidence);
+    let stepped = step(hold);
+    while (hold.lacking !== undefined) {
+      const read = await this.hostQueries.readEvidence(hold.lacking, rule, timeMs);
+      if (read instanceof Fault) gaps.push(`the state of the hosts is unknown: ${read.detail}`);
+      else evidence = { ...evidence, ...read };
       before = this.store.read(key);
-      stepped = step(new Hold(rule, timeMs, machines instanceof Fault ? undefined : machines));
+      hold = new Hold(rule, timeMs, evidence);
+      stepped = step(hold);
+      if (read instanceof Fault) break;
     }
 
     const known = before?.alerts ?? NO_ALERTS;

@@ -8,7 +8,7 @@
  * 3. No lost alert: a long condition fires, each firing that is not wholly silenced reaches the webhook (or a
  *    later one of its labels does), and in the end all receivers match the conditions. The mailbox gets each
  *    firing that outlasts its `group_wait` under one leader.
- * 4. Only a request that was in flight at a failover is repeated, and the mailbox gets no resolution of an
+ * 4. Only a request that was in flight at a failover is repeated, and no receiver gets a resolution of an
  *    alert that it never got.
  */
 import type { RuleAlerts } from '@ringwatch/cluster';

@@ -15,7 +15,7 @@ import { QUERY_LIMIT } from '../../runtime/query-limits.ts';
 import { SeriesOwners } from '../../select/series-owners.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
-import { omitInactiveHosts } from './inactive-hosts.ts';
+import { markLateHosts, omitInactiveHosts } from './inactive-hosts.ts';
 
 type RuleExpression = Omit<RuleQuery, 'templates'>;
 type RuleSamples = Pick<RuleQueryResult, 'samples' | 'truncatedHosts'>;
@@ -34,7 +34,7 @@ export async function evaluateRule(query: RuleExpression, context: QueryContext)
 }
 
 async function evaluateInstant(
-  { expression, timeMs, queryOffsetMs = 0, samplesMax, isolation }: RuleExpression,
+  { expression, timeMs, queryOffsetMs = 0, samplesMax, isolation, marksLateHosts }: RuleExpression,
   context: QueryContext,
   inputPolicy?: InputPolicy,
 ): Promise<RuleSamples> {
@@ -65,7 +65,8 @@ async function evaluateInstant(
   const active = await omitInactiveHosts(all, context);
   const { kept, truncatedHosts } = shareAmongHosts(active, samplesMax);
   for (const hostId of owners.truncatedHosts) truncatedHosts.add(hostId);
-  return { samples: kept, truncatedHosts: [...truncatedHosts] };
+  const samples = marksLateHosts === true ? await markLateHosts(kept, timeMs, context) : kept;
+  return { samples, truncatedHosts: [...truncatedHosts] };
 }
 
 /** Buckets may be views of a whole series' memory, which a message to another thread would copy. */
