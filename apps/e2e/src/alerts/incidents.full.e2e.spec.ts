@@ -122,7 +122,9 @@ test('a dead host is one message, and the page says why its other alert is withh
   });
   system.series = [...system.series, { labels: { __name__: 'slow', instance: 'web:8080' } }];
   await expect.poll(() => system.titlesAt('chat').slice(before).join(), WAIT).toContain('HostOffline');
-  expect((await system.cli('alerts')).stdout).toMatch(/firing(, data missing)?, inhibited by HostOffline +critical +Slow/);
+  expect((await system.cli('alerts')).stdout).toMatch(
+    /firing(, data missing)?, inhibited by HostOffline +critical +Slow/,
+  );
   expect(
     system
       .titlesAt('chat')

@@ -2,10 +2,17 @@
  * The query for the state of all machines. It runs at the time of a rule's evaluation, so it finds an offline
  * machine before `HostOffline` does. The result has one sample per host and job, and omits retired hosts.
  */
-import { IMPORTED, LAST_SCRAPE, MEASURE_BY_ID, mergedByHost, selectorOf, SILENCE_MAX_SECONDS } from '@ringwatch/host-measures';
+import {
+  IMPORTED,
+  LAST_SCRAPE,
+  MEASURE_BY_ID,
+  mergedByHost,
+  selectorOf,
+  SILENCE_MAX_SECONDS,
+} from '@ringwatch/host-measures';
 import { AGENT_UP } from './hosts.ts';
 
-/** The values of the result, in the order of their precedence. The next sample of a `due` source is expected now. */
+/** The values of the result, by precedence. The next sample of a `due` source is expected now. */
 export const LIVENESS = { offline: 0, late: 0.5, returning: 1, due: 0.75, online: 2 } as const;
 /** An agent's series can take a minute to return, and a rate needs two scrapes. */
 export const RETURN_SECONDS = 120;
@@ -21,12 +28,13 @@ const OVERDUE_SECONDS = `2 * 600 / count_over_time(${MARKER}[10m]) + 15`;
 const AGE_SECONDS = `time() - timestamp(${MARKER})`;
 /** Somewhat less than one interval. The short range is accurate soon after an outage. */
 const DUE_SECONDS = `100 / count_over_time(${MARKER}[2m])`;
-const SCRAPE_IS_CURRENT =
-  `(${AGE_SECONDS} < bool ${SILENCE_MAX_SECONDS}) / 2 + (${AGE_SECONDS} < bool ${OVERDUE_SECONDS}) / 4`;
-const SCRAPE_IS_PUNCTUAL = `${SCRAPE_IS_CURRENT} + (${AGE_SECONDS} < bool ${DUE_SECONDS}) / 4`;
+const isYounger = (seconds: string | number): string => `(${AGE_SECONDS} < bool ${seconds})`;
+/** Each limit that the last scrape keeps raises the value to the next state. */
+const UP_TO_DUE = `${isYounger(SILENCE_MAX_SECONDS)} / 2 + ${isYounger(OVERDUE_SECONDS)} / 4`;
+const SCRAPE_STATE = `${UP_TO_DUE} + ${isYounger(DUE_SECONDS)} / 4 or ${UP_TO_DUE}`;
 /** The staleness markers of a failed scrape may arrive before its `up`. */
 const HAS_JUST_ENDED = `0 * last_over_time(${MARKER}[75s])`;
-const TARGET_IS_CURRENT = `${SCRAPE_IS_PUNCTUAL} or ${SCRAPE_IS_CURRENT} or 0 * (${LAST_SCRAPE}) or ${HAS_JUST_ENDED}`;
+const TARGET_IS_CURRENT = `${SCRAPE_STATE} or 0 * (${LAST_SCRAPE}) or ${HAS_JUST_ENDED}`;
 /** A node exporter is current if any of its senders is. */
 const IS_CURRENT = bySource(mergedByHost('max', TARGET_IS_CURRENT));
 const EARLIER_TARGETS = mergedByHost('max', `${MARKER} offset ${RETURN_SECONDS}s`);

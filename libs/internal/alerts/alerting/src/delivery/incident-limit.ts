@@ -14,7 +14,11 @@ export function periodKeyOf({ labels, startsAtMs }: OutgoingAlert): string {
 }
 
 /** The labels do not change when an alert fires again before its resolution is delivered. */
-export function sharedLabelsOf({ labels, startsAtMs, firstFiredAtMs = startsAtMs }: OutgoingAlert): AlertLabels {
+export function sharedLabelsOf({
+  labels,
+  startsAtMs,
+  firstFiredAtMs = startsAtMs,
+}: OutgoingAlert): AlertLabels {
   const began = new Date(firstFiredAtMs - (firstFiredAtMs % PERIOD_MS)).toISOString();
   return { alertname: labels['alertname'] ?? '', began };
 }

@@ -88,7 +88,10 @@ export class Bench {
     const { receivers } = this;
     const delivery = { receivers, log, clock, random: new SeededRandom(1), logger: silentLogger };
     this.notifier = receivers.length > 0 ? new Notifier(delivery) : undefined;
-    const notifier = this.notifier ?? { send: (alerts: readonly AlertNotice[]) => this.sent.push(...alerts), clear: () => 0 };
+    const notifier = this.notifier ?? {
+      send: (alerts: readonly AlertNotice[]) => this.sent.push(...alerts),
+      clear: () => 0,
+    };
     const limits = { ...ALERT_LIMITS, ...this.limits };
     const evaluator = new RuleEvaluator({
       log,

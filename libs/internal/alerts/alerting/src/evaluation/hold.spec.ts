@@ -66,22 +66,23 @@ describe('the model of machines and receivers', () => {
 });
 
 describe.each(KINDS)("a user's alert about a machine (%s)", (kind) => {
-  test.each([FULL, 'sum by (instance) (rate(errors_total[2m])) > 0', 'errors_total - errors_total offset 4m > 0'])(
-    'outlasts an outage and a failover: %s',
-    async (expression) => {
-      const [machine, hosts] = await setUp(expression, kind);
-      machine.setAlive(false);
-      await hosts.run(7 * MINUTE);
-      hosts.bench.evaluator.stop();
-      hosts.bench.startLeader();
-      await hosts.run(7 * MINUTE);
-      expect(hosts.active('Own')).toMatchObject(HELD);
-      machine.setAlive(true);
-      await hosts.run(7 * MINUTE);
-      expect(hosts.active('Own').map(({ annotations }) => annotations)).toEqual([{}]);
-      expect(countResolutions(hosts)).toBe(0);
-    },
-  );
+  test.each([
+    FULL,
+    'sum by (instance) (rate(errors_total[2m])) > 0',
+    'errors_total - errors_total offset 4m > 0',
+  ])('outlasts an outage and a failover: %s', async (expression) => {
+    const [machine, hosts] = await setUp(expression, kind);
+    machine.setAlive(false);
+    await hosts.run(7 * MINUTE);
+    hosts.bench.evaluator.stop();
+    hosts.bench.startLeader();
+    await hosts.run(7 * MINUTE);
+    expect(hosts.active('Own')).toMatchObject(HELD);
+    machine.setAlive(true);
+    await hosts.run(7 * MINUTE);
+    expect(hosts.active('Own').map(({ annotations }) => annotations)).toEqual([{}]);
+    expect(countResolutions(hosts)).toBe(0);
+  });
 
   test('resolves as soon as the machine returns repaired', async () => {
     const [machine, hosts] = await setUp(FULL, kind);
@@ -94,15 +95,18 @@ describe.each(KINDS)("a user's alert about a machine (%s)", (kind) => {
   });
 });
 
-test.each(['up == 0', 'absent(load1{instance="db-1"})'])('%s fires and resolves as usual', async (expression) => {
-  const [machine, hosts] = await setUp(expression);
-  machine.setAlive(false);
-  await hosts.run(7 * MINUTE);
-  expect(hosts.active('Own').map(({ annotations }) => annotations)).toEqual([{}]);
-  machine.setAlive(true);
-  await hosts.run(2 * STEP_MS);
-  expect(hosts.active('Own')).toEqual([]);
-});
+test.each(['up == 0', 'absent(load1{instance="db-1"})'])(
+  '%s fires and resolves as usual',
+  async (expression) => {
+    const [machine, hosts] = await setUp(expression);
+    machine.setAlive(false);
+    await hosts.run(7 * MINUTE);
+    expect(hosts.active('Own').map(({ annotations }) => annotations)).toEqual([{}]);
+    machine.setAlive(true);
+    await hosts.run(2 * STEP_MS);
+    expect(hosts.active('Own')).toEqual([]);
+  },
+);
 
 test.each([0, 7])('new labels resolve the old alert, after an outage of %i minutes', async (minutes) => {
   const [machine, hosts] = await setUp(FULL);
@@ -138,7 +142,8 @@ test('an alert that stays in the result costs no query', async () => {
 test('a failed query of the machines resolves nothing', async () => {
   const bench = new Bench([testRule('Own')]);
   await bench.after();
-  bench.samplesOf = ({ expression }) => (expression === HOST_LIVENESS ? Promise.reject(new Error('slow')) : []);
+  bench.samplesOf = ({ expression }) =>
+    expression === HOST_LIVENESS ? Promise.reject(new Error('slow')) : [];
   expect(await bench.after()).toEqual(['a firing']);
   expect(bench.reasons).toEqual(['partial_result']);
 });
@@ -157,5 +162,6 @@ test('HostOffline and a held alert last for 26 hours, until the host is retired'
 });
 
 test('each built-in rule has a valid expression without its conditions', () => {
-  for (const { expression } of BUILT_IN_RULES) expect(() => parse(findInputs(expression).unfiltered)).not.toThrow();
+  for (const { expression } of BUILT_IN_RULES)
+    expect(() => parse(findInputs(expression).unfiltered)).not.toThrow();
 });

@@ -115,7 +115,9 @@ export class Hold {
       return false;
     }
     this.#valuesByHost ??= Map.groupBy(values, ({ labels }) => hostOf({ labels }));
-    const names = Object.keys(alert.labels).filter((name) => name !== 'alertname' && !(name in this.rule.labels));
+    const names = Object.keys(alert.labels).filter(
+      (name) => name !== 'alertname' && !(name in this.rule.labels),
+    );
     const ofHost = this.#valuesByHost.get(hostOf({ labels: alert.labels })) ?? [];
     return ofHost.some(({ labels }) => names.every((name) => name in labels));
   }

@@ -61,7 +61,8 @@ export class Machine {
     const current = this.isAlive ? this.#measure() : [];
     const keys = new Set(current.map(([labels]) => JSON.stringify(labels)));
     const isAgent = this.kind === 'agent';
-    const hasMarkers = this.isAlive || (isAgent ? this.ageMs >= END_AFTER_MS : this.kind === 'failing exporter');
+    const hasMarkers =
+      this.isAlive || (isAgent ? this.ageMs >= END_AFTER_MS : this.kind === 'failing exporter');
     const isUp = this.isAlive || (isAgent && this.ageMs < DOWN_AFTER_MS);
     const up = isUp || this.kind !== 'silent exporter' ? [this.#sample('up', Number(isUp))] : [];
     for (const [labels] of up) keys.add(JSON.stringify(labels));
@@ -142,7 +143,9 @@ export async function runHostModel(seed: number, minutes: number): Promise<void>
       electedAtMs = nowMs;
     }
     if (randomBelow(random, 40) === 0) {
-      receivers.push(new ReceiverModel(randomBelow(random, 2) === 0 ? 'webhook' : 'pager', hosts.bench.clock.nowMs()));
+      receivers.push(
+        new ReceiverModel(randomBelow(random, 2) === 0 ? 'webhook' : 'pager', hosts.bench.clock.nowMs()),
+      );
       hosts.bench.receivers = receivers.map(({ receiver }) => receiver);
       hosts.bench.notifier?.configure({ receivers: hosts.bench.receivers });
     }
@@ -178,7 +181,12 @@ function change(subject: Subject, nowMs: number, choice: number, hosts: HostBenc
   if (machine.isAlive) hosts.retired.delete(machine.id);
 }
 
-function findViolation(subject: Subject, quietMs: number, hosts: HostBench, receivers: readonly ReceiverModel[]): string | undefined {
+function findViolation(
+  subject: Subject,
+  quietMs: number,
+  hosts: HostBench,
+  receivers: readonly ReceiverModel[],
+): string | undefined {
   const { machine, firing: before } = subject;
   const troubles = {
     [OFFLINE]: !machine.isAlive,
@@ -192,7 +200,9 @@ function findViolation(subject: Subject, quietMs: number, hosts: HostBench, rece
   const firing = new Set<string>();
   subject.firing = firing;
   for (const [rule, hasTrouble] of Object.entries(troubles)) {
-    const alerts = hosts.active(rule).filter(({ labels }) => labels['instance']?.split(':')[0] === machine.id);
+    const alerts = hosts
+      .active(rule)
+      .filter(({ labels }) => labels['instance']?.split(':')[0] === machine.id);
     const alert = alerts.find((each) => stateOf(each) === 'firing');
     if (alert !== undefined) firing.add(rule);
     const mustFire = hasTrouble && !isRetired;

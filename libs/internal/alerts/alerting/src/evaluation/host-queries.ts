@@ -92,7 +92,9 @@ export class HostQueries {
   #query(expression: string, timeMs: number, fields: Partial<RuleQuery> = {}): Promise<Outcome> {
     const outcomes = this.#shared.getOrInsert(timeMs, new Map());
     if (this.#shared.size > SHARED_TIMES_MAX) this.#shared.delete(this.#shared.keys().next().value as number);
-    return outcomes.getOrInsertComputed(JSON.stringify([expression, fields]), () => this.#execute(expression, timeMs, fields));
+    return outcomes.getOrInsertComputed(JSON.stringify([expression, fields]), () =>
+      this.#execute(expression, timeMs, fields),
+    );
   }
 
   /** A failure is a gap. */

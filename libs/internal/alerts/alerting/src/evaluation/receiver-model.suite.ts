@@ -22,7 +22,9 @@ export class ReceiverModel {
       kind: 'webhook',
       name,
       post: async (body) => {
-        const { alerts } = JSON.parse(body) as { alerts: { labels: AlertLabels; status: string; endsAt: string }[] };
+        const { alerts } = JSON.parse(body) as {
+          alerts: { labels: AlertLabels; status: string; endsAt: string }[];
+        };
         for (const { labels, status, endsAt } of alerts) {
           if (status === 'resolved' && Date.parse(endsAt) < addedAtMs)
             this.violation ??= 'the webhook got an alert that ended before it was added';

@@ -97,7 +97,10 @@ test('an inventory has at most 1,000 machines and 1 MiB', async () => {
 test('a pager whose hosts share an incident gets a warning, and keeps its grouping', async () => {
   const station = new Workstation();
   station.write('key', 'secret');
-  station.write('pager.yml', 'receivers: [{ name: pager, type: pagerduty, routing_key_file: key, group_by: [alertname] }]');
+  station.write(
+    'pager.yml',
+    'receivers: [{ name: pager, type: pagerduty, routing_key_file: key, group_by: [alertname] }]',
+  );
   const { warnings, receivers } = await readInventory(
     station.write('inventory.yaml', `${ONE_MACHINE}receivers: pager.yml`),
   );

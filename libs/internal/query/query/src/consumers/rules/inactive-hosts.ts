@@ -29,7 +29,11 @@ export async function omitInactiveHosts<Sample extends { readonly hostId: string
 }
 
 /** Sets `lateness` in the samples of the reporting hosts. */
-export async function markLateHosts(samples: readonly RuleSample[], timeMs: number, context: QueryContext): Promise<RuleSample[]> {
+export async function markLateHosts(
+  samples: readonly RuleSample[],
+  timeMs: number,
+  context: QueryContext,
+): Promise<RuleSample[]> {
   const reported = new Set(samples.filter(({ labels }) => labels['job'] === REPORT_JOB));
   const candidates = Array.from(reported, ({ hostId = '' }) => hostId);
   const late = new Map<string | undefined, RuleSample['lateness']>();
@@ -42,5 +46,7 @@ export async function markLateHosts(samples: readonly RuleSample[], timeMs: numb
       }
     }
   }
-  return samples.map((sample) => (reported.has(sample) ? { ...sample, lateness: late.get(sample.hostId) } : sample));
+  return samples.map((sample) =>
+    reported.has(sample) ? { ...sample, lateness: late.get(sample.hostId) } : sample,
+  );
 }

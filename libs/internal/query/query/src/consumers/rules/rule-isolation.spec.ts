@@ -145,6 +145,27 @@ test.each([0, 1, 2])('a host that was never online is not offline (read path %i)
   expect(new Set(samples.map(({ hostId }) => hostId))).toEqual(new Set(['restored', 'script']));
 });
 
+test('a host is due, then late, and offline for longer than a day', { tags: ['full'] }, async () => {
+  const scenario = new IsolationScenario(0);
+  const { bench } = scenario;
+  await bench.submit({ ...reportOf('db-1', Math.floor(bench.now), { load1: 1 }), intervalMs: 60_000 });
+  const thread = openThread(scenario, 0);
+  const readAfter = async (seconds: number): Promise<unknown> => {
+    await bench.advance(seconds);
+    const { samples } = await run(thread, { ...OFFLINE, expression: 'up' }, bench.now, {
+      marksLateHosts: true,
+    });
+    return samples.map(({ value, lateness }) => [value, lateness]);
+  };
+  expect(await readAfter(10)).toEqual([[1, undefined]]);
+  expect(await readAfter(55)).toEqual([[1, 'due']]);
+  expect(await readAfter(35)).toEqual([[1, 'late']]);
+  const { samples } = await run(thread, OFFLINE, bench.now);
+  expect(samples).toEqual([]);
+  await bench.advance(26 * 3_600);
+  expect((await run(thread, OFFLINE, bench.now)).samples).toMatchObject([{ hostId: 'db-1', value: 0 }]);
+});
+
 test('the ALERTS series of a real alert sustains it', async () => {
   const scenario = new IsolationScenario(1);
   const labels = { alertname: 'HostOffline', severity: 'critical', job: 'node', instance: 'db-3' };
