@@ -1,6 +1,6 @@
 /**
- * Finds processes that write the same cumulative series although their resources are equal, as the replicas
- * of a service without `service.instance.id` do. A process is identified by the start time of its points.
+ * Finds processes that write the same series: replicas with equal resources, and sources whose differences
+ * are no labels. A process is identified by its resource, its scope and the start time of its points.
  *
  * 1. Two processes collide if they write a series in one request or in turns, and each began before the
  *    other's latest point. The points of a restarted process never do, in any order.
@@ -21,6 +21,10 @@ const WRITERS_PER_SERIES_MAX = 4;
 const READ_INTERVAL_MS = 1_000;
 const SUSPECTS_MAX = 100;
 const NAME_CHARS_MAX = 100;
+const EQUAL_SOURCES = 'give each process its own service.instance.id (in OTEL_RESOURCE_ATTRIBUTES)';
+const OTHER_SOURCES =
+  `${EQUAL_SOURCES}, add an attribute in which their resources differ to promoteResourceAttributes, or ` +
+  'rename the metric if only their scopes differ';
 
 export interface Collision {
   readonly metric: string;
@@ -45,7 +49,10 @@ interface Step extends SeriesRange {
 }
 
 interface Writer {
+  readonly sourceId: string;
   readonly startNs: bigint;
+  /** The start time, or else the time of the first point. */
+  readonly beganMs: number;
   /** The time and the value of the newest point. */
   timeMs: number;
   value: number;
@@ -74,15 +81,15 @@ export class ConcurrentWriters {
   async find(totals: readonly Total[], isAccepted: boolean): Promise<Collision | undefined> {
     const nowMs = this.clock.monotonicMs();
     if (nowMs - this.#clearedAtMs >= RECORD_LIFETIME_MS) this.#clear(nowMs);
-    const { collidingKey, steps } = (isAccepted ? this.#record : new WriterRecord()).add(totals);
-    if (collidingKey !== undefined) return describeCollision(collidingKey);
+    const { collision, steps } = (isAccepted ? this.#record : new WriterRecord()).add(totals);
+    if (collision !== undefined) return collision;
     const step = isAccepted ? this.#selectStep(steps, nowMs) : undefined;
     if (step === undefined) return undefined;
     const values = await this.readValues(step);
     if (!values.some((value) => value < step.lowest || value > step.highest)) return undefined;
     if (this.#suspects.size < SUSPECTS_MAX || this.#suspects.has(step.key))
       this.#suspects.set(step.key, nowMs);
-    return describeCollision(step.key);
+    return describeCollision(step.key, EQUAL_SOURCES);
   }
 
   #selectStep(steps: readonly Step[], nowMs: number): Step | undefined {
@@ -108,22 +115,26 @@ class WriterRecord {
   #request = 0;
   #sizeBeforeRequest = 0;
 
-  add(totals: readonly Total[]): { collidingKey: string | undefined; steps: Step[] } {
+  add(totals: readonly Total[]): { collision: Collision | undefined; steps: Step[] } {
     this.#request++;
     this.#sizeBeforeRequest = this.#series.size;
     const steps: Step[] = [];
-    let collidingKey: string | undefined;
+    let collision: Collision | undefined;
     for (const total of totals) {
       const writers = this.#series.get(total.key) ?? this.#register(total.key);
       if (writers === undefined) continue;
-      const own = writers.find(({ startNs }) => startNs === total.startNs);
+      const own = writers.find(({ sourceId, startNs }) => sourceId === total.sourceId && startNs === total.startNs);
       const since = own?.request ?? this.#request;
-      if (writers.some((other) => other !== own && other.request >= since && overlaps(other, total)))
-        collidingKey ??= total.key;
-      if (own === undefined) this.#addWriter(writers, total);
+      const beganMs = own?.beganMs ?? (toMs(total.startNs) || total.timeMs);
+      const rival = writers.find(
+        (other) => other !== own && other.request >= since && overlaps(other, beganMs, total.timeMs),
+      );
+      if (rival !== undefined)
+        collision ??= describeCollision(total.key, rival.sourceId === total.sourceId ? EQUAL_SOURCES : OTHER_SOURCES);
+      if (own === undefined) this.#addWriter(writers, total, beganMs);
       else this.#advance(own, total, steps);
     }
-    return { collidingKey, steps };
+    return { collision, steps };
   }
 
   /** Returns undefined if the record has no capacity for the series. */
@@ -137,9 +148,9 @@ class WriterRecord {
   }
 
   /** The earlier writers stay, so that their next turn is recognised among any number of replicas. */
-  #addWriter(writers: Writer[], { startNs, timeMs, value }: Total): void {
+  #addWriter(writers: Writer[], { sourceId, startNs, timeMs, value }: Total, beganMs: number): void {
     if (writers.length === WRITERS_PER_SERIES_MAX) writers.pop();
-    writers.push({ startNs, timeMs, value, request: this.#request });
+    writers.push({ sourceId, startNs, beganMs, timeMs, value, request: this.#request });
   }
 
   #advance(writer: Writer, { hostId, key, timeMs, value, isCounting }: Total, steps: Step[]): void {
@@ -159,15 +170,15 @@ class WriterRecord {
   }
 }
 
-function overlaps(writer: Writer, total: Total): boolean {
-  return toMs(total.startNs) < writer.timeMs && toMs(writer.startNs) < total.timeMs;
+function overlaps(writer: Writer, beganMs: number, timeMs: number): boolean {
+  return beganMs < writer.timeMs && writer.beganMs < timeMs;
 }
 
 /** Deltas are no remedy: an SDK that prefers them still exports the totals of its up-down counters. */
-function describeCollision(key: string): Collision {
+function describeCollision(key: string, remedy: string): Collision {
   const [metric = ''] = key.slice(0, NAME_CHARS_MAX).split('{');
   const detail =
-    `several processes write the same series of ${metric} at the same time, so their totals are ` +
-    'mixed; give each process its own service.instance.id (in OTEL_RESOURCE_ATTRIBUTES)';
+    `several processes write the same series of ${metric} at the same time, so their values are ` +
+    `mixed; ${remedy}`;
   return { metric, detail };
 }

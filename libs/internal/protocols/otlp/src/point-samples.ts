@@ -26,6 +26,9 @@ export interface Total {
   readonly hostId: string;
   /** The series that stores `value`. */
   readonly key: string;
+  /** Identifies the resource and the scope. */
+  readonly sourceId: string;
+  /** 0 if the point has no start time. */
   readonly startNs: bigint;
   readonly timeMs: number;
   readonly value: number;
@@ -58,16 +61,18 @@ export function toMs(unixNano = 0n): number {
   return Number(unixNano / 1_000_000n);
 }
 
-export function toTotal({ family, hostId, key }: PointSeries, point: DataPoint): Total {
+export function toTotal({ family, hostId, key }: PointSeries, point: DataPoint, sourceId: string): Total {
   const { name, kind, isCounting } = family;
   const hasSuffix = kind === 'histogram' || kind === 'summary';
+  const startNs = kind === 'gauge' || family.isDelta ? 0n : (point.startTimeUnixNano ?? 0n);
   return {
     hostId,
+    sourceId,
     key: hasSuffix ? `${name}_count${key.slice(name.length)}` : key,
-    startNs: point.startTimeUnixNano ?? 0n,
+    startNs,
     timeMs: toMs(point.timeUnixNano),
     value: Number(point.asInt ?? point.asDouble ?? point.count ?? 0),
-    isCounting,
+    isCounting: isCounting && startNs !== 0n,
   };
 }
 

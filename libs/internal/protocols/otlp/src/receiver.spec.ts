@@ -165,3 +165,35 @@ test('replicas that export deltas, or whose resources differ, get no warning', a
   expect((await alternate(DELTA)).warning).toBeUndefined();
   expect((await alternate(CUMULATIVE, { pid: '2' })).warning).toBeUndefined();
 });
+
+/** Sends one request per source, a second apart, and returns the warnings. */
+async function sendInTurns(metricAt: (timeMs: number) => Metric, turns: string, differs: 'pod' | 'scope') {
+  const { receiver } = start();
+  const warnings: (string | undefined)[] = [];
+  for (const [i, name] of turns.split('').entries()) {
+    const resource = { attributes: attributesOf(differs === 'pod' ? { ...SERVICE, pod: name } : SERVICE) };
+    const scope = differs === 'scope' ? { name } : {};
+    const scopeMetrics = [{ scope, metrics: [metricAt(1_000 * (i + 1))] }];
+    const { response, collision } = await receiver.receive({ resourceMetrics: [{ resource, scopeMetrics }] }, () =>
+      Promise.resolve({ written: 1, refused: 0 }),
+    );
+    expect(response.partialSuccess?.errorMessage).toBe(collision?.detail);
+    warnings.push(collision?.detail);
+  }
+  return warnings;
+}
+
+const gaugeAt = (timeMs: number): Metric => ({ name: 'g', gauge: dataOf(0, timeMs, { asInt: 1n }) });
+
+test.each<[string, 'pod' | 'scope', (timeMs: number) => Metric]>([
+  ['gauges', 'pod', gaugeAt],
+  ['gauges', 'scope', gaugeAt],
+  ['counters with one start time', 'pod', (timeMs) => counter(20, timeMs)],
+  ['counters with one start time', 'scope', (timeMs) => counter(20, timeMs)],
+  ['counters without a start time', 'pod', (timeMs) => counter(0, timeMs)],
+  ['deltas', 'pod', (timeMs) => counter(timeMs - 500, timeMs, {}, DELTA)],
+])('%s of one instance id collide if another %s takes turns, but not if it takes over', async (_, differs, metricAt) => {
+  const warning = expect.stringContaining('promoteResourceAttributes');
+  expect(await sendInTurns(metricAt, 'abab', differs)).toEqual([undefined, undefined, warning, warning]);
+  expect(new Set(await sendInTurns(metricAt, 'aabb', differs))).toEqual(new Set([undefined]));
+});

@@ -7,6 +7,7 @@
  * 3. Sources that still write one series in a request get all their attributes as labels of that series.
  * 4. Deltas add up instead. Those that would share a millisecond are spread over their last second.
  */
+import { hash } from 'node:crypto';
 import {
   labelsOf,
   listAttributes,
@@ -51,7 +52,7 @@ export interface Resource extends ResourceLabels {
 export function toResource(attributes: readonly KeyValue[], promotedKeys: ReadonlySet<string>): Resource {
   const labels = resourceLabelsOf(attributes, promotedKeys);
   const listed = listAttributes(attributes);
-  const id = JSON.stringify(listed);
+  const id = hash('sha1', JSON.stringify(listed), 'base64');
   if (labels.identity.get('instance')) return { ...labels, id, distinguishing: new Map(), slot: undefined };
   const present = new Set(listed.map(([key]) => key));
   const rules = DESCRIPTIVE.filter(({ given }) => given.every((key) => present.has(key)));
@@ -66,6 +67,8 @@ export class Source {
   readonly scopeLabels: LabelMap;
   /** Equal for equal scopes. */
   readonly scopeId: string;
+  /** Equal for equal resources and scopes. It is short, because brokers remember it. */
+  readonly id: string;
   readonly #slot: number | undefined;
 
   constructor(
@@ -79,6 +82,7 @@ export class Source {
     ];
     this.scopeLabels = labelsOf(all.map((one) => ({ ...one, key: `otel.scope.${one.key ?? ''}` })));
     this.scopeId = formatAttributes(all);
+    this.id = hash('sha1', resource.id + this.scopeId, 'base64');
     this.#slot = resource.slot === undefined ? undefined : resource.slot + toSlot(this.scopeId);
   }
 

@@ -56,7 +56,7 @@ const NAME_PREVIEW_CHARS = 100;
 const METRIC_TYPES: Partial<Record<DataKind, string>> = { sum: 'gauge', exponentialHistogram: 'histogram' };
 
 export interface TranslatedRequest extends SampleRequest {
-  /** The cumulative data points that have a start time. */
+  /** The data points that no other source may write to the same series. */
   readonly totals: readonly Total[];
   /** The first of `totals` for each series and start time that `needsZero` has selected. */
   readonly starts: readonly Total[];
@@ -179,13 +179,17 @@ class Translation {
     this.exemplars += point.exemplars?.length ?? 0;
     const timeMs = toMs(point.timeUnixNano);
     this.#timesMs.add(timeMs);
-    // Deltas add up, so several sources may write one series.
-    if (isDelta) return this.#addSamples(series, point, source.placeDelta(point), isStale);
+    if (isDelta) {
+      // Deltas add up, so several sources may write one series. An instance id claims it for one resource.
+      const { id, identity } = source.resource;
+      if (identity.get('instance') && !isStale) this.totals.push(toTotal(series, point, id));
+      return this.#addSamples(series, point, source.placeDelta(point), isStale);
+    }
     this.shared.add(series.key, source, timeMs);
-    if (kind !== 'gauge' && !isStale && point.startTimeUnixNano) {
-      const total = toTotal(series, point);
+    if (!isStale) {
+      const total = toTotal(series, point, source.id);
       this.totals.push(total);
-      if (family.isCounting) this.#addZero(series, point, total);
+      if (total.isCounting) this.#addZero(series, point, total);
     }
     this.#addSamples(series, point, timeMs, isStale);
   }

@@ -60,8 +60,8 @@ export const SENDERS: readonly Definition[] = [
     severity: 'warning',
     summary: `Several OTLP processes of ${SENDER} write the same series, such as {{ $labels.metric }}`,
     description:
-      'Their totals are mixed, because their resources do not tell them apart. Give each process its own ' +
-      'service.instance.id.',
+      'Their values are mixed, because their labels do not tell them apart. Give each process its own ' +
+      'service.instance.id, or add an attribute in which they differ to promoteResourceAttributes.',
   },
   {
     // A single rejection does not fire: its sender got the error, and may be a person who tries the API.
