@@ -199,3 +199,43 @@ test.each<[string, string, Partial<TopHostsRequest>]>([
     detail: expect.stringContaining(text),
   });
 });
+
+describe('a host that falls silent', () => {
+  const RATE = 'rate(jobs_total[10m])';
+  const open = () =>
+    benchWith((host, minute) => (host === 0 && minute > 30 ? undefined : { jobs_total: 60 * minute }));
+
+  test.each(['avg', 'max', 'last'])('has no %s of an expression after its last report', async (name) => {
+    const { reply, start } = await open();
+    const range = { start: start + 31 * 60, end: start + 35 * 60 };
+    const { hosts, total } = await reply({ expr: RATE, function: name, range });
+    expect(hosts.map(({ hostId }) => hostId)).toEqual(['db-1', 'db-4', 'web-4']);
+    expect(total).toBe(3);
+  });
+
+  test('is ranked for a range with a report, and by an expression of up', async () => {
+    const { top, start } = await open();
+    const range = { start: start + 29 * 60, end: start + 35 * 60 };
+    expect(await top({ expr: RATE, function: 'max', range })).toContain('web-1=1');
+    expect(await top({ expr: 'up', order: 'bottom', k: 1, range })).toEqual(['web-1=0']);
+  });
+});
+
+test.each<[Partial<TopHostsRequest>, number]>([
+  [{ metric: 'load', function: 'avg' }, 3],
+  [{ metric: 'load', function: 'min' }, 1],
+  [{ metric: 'load', function: 'max', together: 'sum' }, 9],
+  [{ metric: 'load', function: 'last' }, 1],
+  [{ metric: 'jobs_total', function: 'rate', together: 'avg' }, 1],
+  [{ expr: 'load', function: 'max', together: 'sum' }, 9],
+])('a change of labels does not divide the series of %j', async (request, value) => {
+  const bench = new TypedBench();
+  const start = bench.hourAgo(3);
+  const reports = Array.from({ length: 8 }, (_, minute) => {
+    const metrics = { load: minute < 2 ? 9 : 1, jobs_total: 1_000 + 60 * minute };
+    return reportOf('web-1', start + 60 * minute + 30, metrics, { env: minute < 2 ? 'staging' : 'production' });
+  });
+  await bench.store(reports);
+  const { hosts } = await bench.monitor.topHosts({ ...EMPTY, range: { start, end: start + 480 }, ...request });
+  expect(hosts).toEqual([{ hostId: 'web-1', value: expect.closeTo(value, 2) }]);
+});

@@ -1,15 +1,19 @@
 /** Reduces the series of a Top-K query by evaluating it as PromQL. */
 import { isSystemHost } from '@ringwatch/kernel';
-import { format, METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
+import { format, formatLabels, METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
+import { toSpan } from '../../model/hours.ts';
+import { isRelabelled, type Past } from '../../model/past.ts';
 import { UP } from '../../model/up.ts';
 import { selectHosts, selectRelabelled } from '../../select/host-selection.ts';
+import { selectPasts } from '../../select/select.ts';
 import { SeriesOwners } from '../../select/series-owners.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { listSeries } from '../listings/series-listings.ts';
 import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
 import type { SourceOptions } from '../promql/select-series.ts';
 import { invalid } from './query-checks.ts';
+import { isSilent, joinLabelPeriods, selectsUp, type SeriesValue } from './top-pasts.ts';
 import type { TopFunction, TopQuery } from './top-request.ts';
 
 /** An expression is sampled at most this many times in the range, at a whole number of seconds. */
@@ -23,7 +27,7 @@ export async function reducePromql(
   add: (hostId: string, value: number) => void,
   sources: SourceOptions['sources'] = 'all',
 ): Promise<string[]> {
-  const { text, timeMs } = promqlOf(query);
+  const { text, timeMs } = promqlOf(query, query.function);
   const relabelled = await selectRelabelled(
     context,
     { scope: query.scope, labels: query.labels, metrics: [] },
@@ -35,6 +39,15 @@ export async function reducePromql(
   const hostIds = wanted && 'matchers' in query.source ? [...wanted] : undefined;
   const stored = { text, time: timeMs, lookbackMs: LOOKBACK_MS, scope: query.scope, hostIds, sources };
   const { value, warnings, infos } = await evaluateStored(stored, context, owners);
+  const span = toSpan(query.range);
+  const isInstant = 'expression' in query.source && query.function === 'last';
+  // An expression that reads `up` decides by itself what a silent host is worth.
+  const omitsSilent = 'expression' in query.source && !selectsUp(query.source.expression);
+  const needs = omitsSilent ? 'all' : 'relabelled';
+  const found = sources === 'samples' ? [] : await selectPasts(context, { ...span, scope: query.scope, needs });
+  const pasts = new Map(found.map((past) => [past.hostId, past]));
+  const ranked = isInstant ? { ...span, startMs: span.endMs } : span;
+  const divided = new Map<Past, SeriesValue[]>();
   for (const { labels, values } of 'series' in value ? value.series : []) {
     const hostId = owners.hostOf(labels);
     if (hostId === undefined) {
@@ -42,12 +55,33 @@ export async function reducePromql(
       throw invalid('expr_invalid', `expr returns a series without the label instance; ${remedy}`);
     }
     const isOfOtherTime = relabelled.hostIds.has(hostId) && hasOtherLabels(labels, query);
-    if (!isSystemHost(hostId) && wanted?.has(hostId) !== false && !isOfOtherTime)
-      add(hostId, values[0] as number);
     const pause = context.checkpoint(SERIES_WORK);
     if (pause !== undefined) await pause;
+    if (isSystemHost(hostId) || wanted?.has(hostId) === false || isOfOtherTime) continue;
+    const past = owners.isReported(labels) === true ? pasts.get(hostId) : undefined;
+    if (past !== undefined && omitsSilent && isSilent(past, ranked)) continue;
+    if (past === undefined || isInstant || !isRelabelled(past, span)) add(hostId, values[0] as number);
+    else divided.getOrInsert(past, []).push({ labels, value: values[0] as number });
   }
+  const counts = await countSamples(query, context, [...divided.keys()]);
+  for (const [past, results] of divided)
+    for (const joined of joinLabelPeriods(results, past, span, query.function, counts)) add(past.hostId, joined);
   return [...warnings, ...infos];
+}
+
+/** Returns the number of samples behind each mean of these hosts, by its formatted labels. */
+async function countSamples(
+  query: TopQuery,
+  context: QueryContext,
+  pasts: readonly Past[],
+): Promise<ReadonlyMap<string, number>> {
+  if (pasts.length === 0 || (query.function !== 'avg' && query.function !== 'p95')) return new Map();
+  const { text, timeMs } = promqlOf(query, 'count');
+  const hostIds = 'matchers' in query.source ? pasts.map(({ hostId }) => hostId) : undefined;
+  const stored = { text, time: timeMs, lookbackMs: LOOKBACK_MS, scope: query.scope, hostIds };
+  const { value } = await evaluateStored(stored, context.with({}));
+  const series = 'series' in value ? value.series : [];
+  return new Map(series.map(({ labels, values }) => [formatLabels(labels), values[0] as number]));
 }
 
 /** An expression may have dropped a label that the host had. */
@@ -86,7 +120,7 @@ async function labelledHosts(
   return new Set([...present, ...relabelled.groups.flatMap(({ hostIds }) => hostIds), ...scraped]);
 }
 
-function promqlOf({ source, range, function: name }: TopQuery): { text: string; timeMs: number } {
+function promqlOf({ source, range }: TopQuery, name: TopFunction | 'count'): { text: string; timeMs: number } {
   const [startMs, endMs] = [Math.round(range.start * 1_000), Math.round(range.end * 1_000)];
   const rangeMs = Math.max(1, endMs - startMs);
   if ('expression' in source) {
@@ -102,7 +136,7 @@ function promqlOf({ source, range, function: name }: TopQuery): { text: string; 
   return { text: callOf(name, `{${matchers.join(',')}}[${rangeMs}ms]`), timeMs: endMs - 1 };
 }
 
-function callOf(name: TopFunction, range: string): string {
+function callOf(name: TopFunction | 'count', range: string): string {
   if (name === 'p95') return `quantile_over_time(0.95, ${range})`;
   return name === 'rate' ? `rate(${range})` : `${name}_over_time(${range})`;
 }
