@@ -6,7 +6,7 @@ import { effect, signal, type ReadonlySignal } from '@preact/signals';
 import { live as connection, view } from '../live/live-state.ts';
 import { Problem } from '../live/rest.ts';
 import type { TimeSpan } from '../route.ts';
-import { backfill, pagesUntil } from './backfill.ts';
+import { backfill, pagesUntil, type QueriedPoint } from './backfill.ts';
 import { stepFor } from './chart-step.ts';
 import { frozen } from '../chart/chart-time.ts';
 import { pointsWithin } from '../chart/columns.ts';
@@ -76,8 +76,7 @@ function dataOf(hostId: string, reader: ColumnReader, live: HostWindow, span: ()
       pagesUntil(hostId, end + margin, { stepSeconds }),
       Math.max(0, start - margin),
       abort.signal,
-      // Leave the current step to the live updates, because its counters are not final yet.
-      (reports) => window.merge(reports.filter(({ timestamp }) => timestamp + stepSeconds <= newest)),
+      (points) => window.merge(points.map((point) => withLastReport(point, stepSeconds, newest))),
     ).then(
       ({ missing }) => settle({ state: 'ready', missing }),
       (error: unknown) => settle({ state: 'failed', problem: problemOf(error) }),
@@ -94,6 +93,12 @@ function dataOf(hostId: string, reader: ColumnReader, live: HostWindow, span: ()
     },
     start: () => effect(() => (live.snapshots.value === 0 ? undefined : load())),
   };
+}
+
+/** A rate needs the time of the last report in the unfinished step, which a rollup lacks. */
+function withLastReport(point: QueriedPoint, stepSeconds: number, newest: number): QueriedPoint {
+  const isUnfinished = point.timestamp <= newest && newest < point.timestamp + stepSeconds;
+  return isUnfinished ? { ...point, samples: { lastTimestamp: newest, ...point.samples } } : point;
 }
 
 function hasPoints({ times }: HostWindow, span: TimeSpan): boolean {

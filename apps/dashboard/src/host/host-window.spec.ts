@@ -103,11 +103,22 @@ describe('window with steps', () => {
     ]);
   });
 
-  test('a newer report replaces the last point within a step, but an older report does not', () => {
+  test('a newer report joins the mean of its step, but an older report does not', () => {
     window.receive([], [seen(180, { load1: 3 }), seen(239, { load1: 4 }), seen(200, { load1: 5 }, true)]);
-    expect([window.times, window.column('load1'), window.newest]).toEqual([[60, 120, 180], [1, 2, 4], 239]);
+    expect([window.times, window.column('load1'), window.newest]).toEqual([[60, 120, 180], [1, 2, 3.5], 239]);
     window.receive([], [seen(240, { load1: 6 })]);
-    expect(window.column('load1')).toEqual([1, 2, 4, 6]);
+    expect(window.column('load1')).toEqual([1, 2, 3.5, 6]);
+  });
+
+  test('pushed reports continue the queried mean of a step once, and keep its other series', () => {
+    window.receive([], [seen(200, { load1: 202 })]);
+    const samples = { reports: 3, lastTimestamp: 200 };
+    window.merge([{ timestamp: 180, metrics: { load1: 10, exited: 5 }, samples }]);
+    window.receive([], [seen(200, { load1: 202 }), seen(210, { load1: 30, started: 2 })]);
+    window.receive([], [seen(220, { load1: 40, started: 4 })]);
+    expect(window.column('load1').at(-1)).toBe(20);
+    expect(window.column('exited').at(-1)).toBe(5);
+    expect(window.column('started').at(-1)).toBe(3);
   });
 
   test('a query result replaces a pushed point', () => {

@@ -7,12 +7,14 @@
  * 3. It holds at most POINTS_MAX points and drops the oldest first.
  * 4. If the host's clock went back, points after its newest report are dropped.
  * 5. With a step, each point represents all reports of that step, so live updates do not push out a long
- *    history. A newer report replaces the last point, and a query result replaces any point.
+ *    history. A newer report joins the means of its point and replaces its counters. A query result replaces
+ *    any point.
  *
  * Hot path: columns are mutated in place and `changed` is incremented.
  */
 import { signal } from '@preact/signals';
 import type { WireHost } from '@ringwatch/live';
+import { isCounter } from '@ringwatch/metrics';
 import type { StepSamples } from '../live/rest.ts';
 import type { SeenReport, SubscriptionSink } from '../live/subscription.ts';
 import type { TimeSpan } from '../route.ts';
@@ -40,6 +42,8 @@ export class HostWindow implements SubscriptionSink {
   seenAtMs: number | undefined;
   /** Timestamp of the newest report that was pushed. */
   #pushed: number | undefined;
+  /** The number of values behind the means of the step that pushed reports join, by key. */
+  #open: { readonly time: number; readonly counts: Map<string, number> } | undefined;
 
   /** @param stepSeconds the duration that each point covers from its timestamp on, or 0 for raw reports. */
   constructor(readonly stepSeconds = 0) {}
@@ -91,6 +95,7 @@ export class HostWindow implements SubscriptionSink {
     this.#dropAfter(-Infinity);
     this.#columns.clear();
     this.#pushed = undefined;
+    this.#open = undefined;
     this.about.value = undefined;
     this.keysChanged.value++;
     this.changed.value++;
@@ -102,8 +107,9 @@ export class HostWindow implements SubscriptionSink {
     for (const { timestamp, keys, values, seenAtMs, older } of reports) {
       if (!older && this.about.value?.clockWentBackFrom !== undefined) this.#dropAfter(timestamp);
       if (!older) this.#pushed = timestamp;
-      const at = this.add(timestamp, keys, values, !older);
+      const at = this.add(timestamp, keys, values, false);
       if (at !== undefined) this.#samples[at] = { lastTimestamp: timestamp };
+      else if (!older && this.stepSeconds > 0) this.#join(timestamp, keys, values);
       this.seenAtMs = seenAtMs;
     }
     if (this.#awaitsSnapshot && reports.length > 0) {
@@ -133,11 +139,35 @@ export class HostWindow implements SubscriptionSink {
     return at < surplus ? undefined : at - surplus;
   }
 
+  /** Adds a report to the existing point of its step, unless the point includes it. */
+  #join(timestamp: number, keys: readonly string[], values: readonly (number | null)[]): void {
+    const time = Math.floor(timestamp / this.stepSeconds) * this.stepSeconds;
+    const at = this.#times.lastIndexOf(time);
+    const { lastTimestamp = -Infinity, reports = 1 } = this.#samples[at] ?? {};
+    if (at < 0 || timestamp <= lastTimestamp) return;
+    if (this.#open?.time !== time) {
+      const present = [...this.#columns].filter(([, column]) => column[at] !== null);
+      this.#open = { time, counts: new Map(present.map(([key]) => [key, reports])) };
+    }
+    const { counts } = this.#open;
+    for (const [i, key] of keys.entries()) {
+      const value = values[i] ?? null;
+      if (value === null) continue;
+      const column = this.#columnOf(key);
+      const count = isCounter(key) ? 1 : (counts.get(key) ?? 0) + 1;
+      counts.set(key, count);
+      const mean = column[at] ?? value;
+      column[at] = count === 1 ? value : mean + (value / count - mean / count);
+    }
+    this.#samples[at] = { lastTimestamp: timestamp };
+  }
+
   /** Adds the reports of a query. */
   merge(reports: readonly QueriedPoint[]): void {
     for (const { timestamp, metrics, samples } of reports) {
       const at = this.add(timestamp, Object.keys(metrics), Object.values(metrics), true);
       if (at !== undefined) this.#samples[at] = samples;
+      if (timestamp === this.#open?.time) this.#open = undefined;
     }
     this.changed.value++;
   }
@@ -188,6 +218,7 @@ export class HostWindow implements SubscriptionSink {
   #dropAfter(timestamp: number): void {
     let kept = this.#times.length;
     while (kept > 0 && (this.#times[kept - 1] as number) > timestamp) kept--;
+    if (kept < this.#times.length) this.#open = undefined;
     this.#times.length = kept;
     this.#samples.length = kept;
     for (const column of this.#columns.values()) column.length = kept;
