@@ -88,7 +88,7 @@ async function rank(gateway: BrokerApi, metric: string | undefined, flags: Flags
 /** A query that exceeds a limit of the brokers is repeated in the form that reads fewer series. */
 async function rankByMeasure(gateway: BrokerApi, measure: Measure, flags: Flags): Promise<Ranking> {
   const query = (isLarge: boolean): Promise<HttpResponse> => {
-    const expr = measureExpr(measure, { window: RATE_WINDOW, isLarge });
+    const expr = measureExpr(measure, { window: RATE_WINDOW, isLarge, omitsDown: true });
     return send(gateway, parametersOf(undefined, { function: 'avg', ...flags, expr }));
   };
   const first = await query(false);

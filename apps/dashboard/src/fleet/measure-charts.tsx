@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
-import { hostFilters, INSTANT_STEP_MAX_SECONDS, rateWindow, stepFor } from '@ringwatch/dashboards';
-import { measureExpr } from '@ringwatch/host-measures';
+import { hostFilters, INSTANT_STEP_MAX_SECONDS, omitsDownAt, rateWindow, stepFor } from '@ringwatch/dashboards';
+import { measureExpr, type HostFilter, type MeasureMetrics } from '@ringwatch/host-measures';
 import { frozen } from '../chart/chart-time.ts';
 import type { Labels } from '../chart/prometheus-api.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
@@ -19,7 +19,14 @@ export interface MeasureChartsProps {
 export function MeasureCharts({ hostIds, rangeSeconds }: MeasureChartsProps): JSX.Element {
   const step = stepFor(frozen.value ? frozen.value.end - frozen.value.start : rangeSeconds);
   const window = rateWindow(step, UNSTATED_INTERVAL_MS / 1_000);
-  const isInstant = step <= INSTANT_STEP_MAX_SECONDS;
+  const valuesOf = (metric: MeasureMetrics, hosts: HostFilter): string => {
+    const options = { window, hosts, omitsDown: omitsDownAt(step) };
+    const means = measureExpr(metric, options);
+    const instants = measureExpr(metric, { ...options, isInstant: true });
+    if (step > INSTANT_STEP_MAX_SECONDS || instants === means) return means;
+    // After a change of labels, the mean continues the line until the new series have two samples.
+    return `${instants} or on (instance) (${means})`;
+  };
   const legend = (labels: Labels): string => shownName(labels['instance'] ?? '');
   return (
     <section aria-label="Charts of these hosts" class="trend">
@@ -35,7 +42,7 @@ export function MeasureCharts({ hostIds, rangeSeconds }: MeasureChartsProps): JS
             rangeSeconds={rangeSeconds}
             stepMin={STEP_SECONDS}
             queries={hostFilters(hostIds).map((hosts) => ({
-              expr: measureExpr(metric, { window, isInstant, hosts }),
+              expr: valuesOf(metric, hosts),
               legend,
             }))}
           />

@@ -15,7 +15,7 @@ import { groupTitle } from './group-hosts.ts';
 const WORST_COLOUR = 9;
 /** The brokers accept regular expressions of 16,384 characters. */
 const PATTERN_LENGTH_MAX = 16_000;
-/** A query of both sources has the pattern in up to 19 selectors, and at most 262,144 characters. */
+/** A query of both sources has the pattern in up to 23 selectors, and at most 262,144 characters. */
 const MIXED_PATTERN_LENGTH_MAX = 8_000;
 
 /** Returns the median, the 95th percentile and the worst value over the hosts. */

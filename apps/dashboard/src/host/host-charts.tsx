@@ -56,7 +56,8 @@ export function HostCharts({ route, data: { shown, asked }, hasSamples }: HostCh
   );
   const metrics = useHostMetrics(route, hasSamples ? 'both' : 'reports');
   const agent = useMemo(() => agentSource(route.hostId, panels.keys, window), [panels, window]);
-  const health = useHealth(route, [agent, exporterSource(metrics.byName, metrics.window)], live.newest);
+  const sources = [agent, exporterSource(metrics.byName, metrics.window)];
+  const health = useHealth(route, sources, live.newest, statedInterval(live));
   const programs = { route, series: panels.programs, reader, span: span() };
   const topConsumer = ({ topic }: Panel): JSX.Element | undefined => {
     const resource = topic && panels.programs.length > 0 ? RESOURCE_OF_TOPIC[topic] : undefined;

@@ -4,7 +4,7 @@ import { formatRoute, parseRoute, TOP, type TopRoute } from '../route.ts';
 import { withChanges, type TopResponse } from './ranking.ts';
 import { topQueryOf } from './top-query.ts';
 
-const queryOf = (search: string) => topQueryOf(parseRoute('/top', search) as TopRoute, 30);
+const queryOf = (search: string) => topQueryOf(parseRoute('/top', search) as TopRoute, 60);
 
 test('the URL holds all options, and invalid ones fall back to their defaults', () => {
   const search =
@@ -20,7 +20,7 @@ test.each([
   ['?metric=a.b{m="}"}&function=last', 'max by (instance) ({"a.b", H, m="}"})'],
   ['?metric=on&function=last', 'max by (instance) ({"on", H})'],
   ['?metric={"a.b_total"}', 'sum by (instance) (rate({H, "a.b_total"}[120s]))'],
-  ['?metric=x&function=max', 'max by (instance) (max_over_time(x{H}[30s]) or x{H})'],
+  ['?metric=x&function=max', 'max by (instance) (max_over_time(x{H}[60s]) or x{H})'],
   ['?expr=x %23 comment', 'max by (instance) ((x # comment\n) and on (instance) up{H})'],
 ])('the history of %s is %j', (search, expr) => {
   expect(queryOf(search)?.history({ operator: '=~', pattern: 'a' })).toBe(

@@ -15,8 +15,8 @@ import { FUNCTION_TITLES } from './top-params.ts';
 export interface TopTableProps {
   readonly ranking: Ranking;
   readonly histories: Histories | undefined;
-  /** When each offline host was last seen, in Unix seconds. It is empty for a range in the past. */
-  readonly offline: ReadonlyMap<string, number>;
+  /** The hosts that are offline now. It is empty for a range in the past. */
+  readonly offline: ReadonlySet<string>;
   /** True while a missing history may still arrive. */
   readonly isLoading: boolean;
   /** The time range of the links to the hosts. */
@@ -56,7 +56,7 @@ export function TopTable({ ranking, histories, offline, isLoading, link }: TopTa
         </thead>
         <tbody>
           {ranking.hosts.map(({ hostId, value, gained }, rank) => {
-            const column = endHistory(byHost.get(hostId) ?? [], times, offline.get(hostId));
+            const column = byHost.get(hostId) ?? [];
             const onset = onsetOf(column);
             const mark = onset?.kind === 'shift' || onset?.kind === 'peak' ? onset.at : undefined;
             const isPast = reducer === 'last' && (offline.has(hostId) || onset?.kind === 'ended');
@@ -91,12 +91,6 @@ export function TopTable({ ranking, histories, offline, isLoading, link }: TopTa
       </table>
     </div>
   );
-}
-
-/** Removes the steps in which PromQL's lookback only repeats the last value of an offline host. */
-function endHistory(column: Column, times: readonly number[], lastSeen = Infinity): Column {
-  const last = times.findIndex((time) => time >= lastSeen);
-  return last < 0 ? column : column.map((value, at) => (at <= last ? value : null));
 }
 
 function RankChange({ gained }: Pick<RankedHost, 'gained'>): JSX.Element {

@@ -56,7 +56,7 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
     async (signal) => (hasEnded(frozen) ? [] : knownHosts(signal, { kind: 'machine', status: 'offline' })),
     refreshMs,
   );
-  const offline = new Map(offlineHosts.map(({ hostId, lastSeen }) => [hostId, lastSeen]));
+  const offline = new Set(offlineHosts.map(({ hostId }) => hostId));
   const isBusy = loading || histories.loading;
   useLayoutEffect(() => {
     if (problem?.status === OVER_LIMIT) setOverLimit(true);

@@ -14,6 +14,7 @@ const SUITES = [
   { name: 'the state of a dashboard', tags: PAGE, load: () => import('./page-board-state.suite.ts') },
   { name: 'the time control', tags: PAGE, load: () => import('./page-time.suite.ts') },
   { name: 'the past', tags: PAGE, load: () => import('./page-past.suite.ts') },
+  { name: 'silent and relabelled hosts', tags: PAGE, load: () => import('./page-ends.suite.ts') },
   { name: 'the fleet overview', tags: [...PAGE, 'full'], load: () => import('./page-overview.suite.ts') },
   { name: 'a mixed fleet', tags: PAGE, load: () => import('./mixed-fleet.suite.ts') },
   { name: 'the page of a host', tags: PAGE, load: () => import('./page-host.suite.ts') },

@@ -206,7 +206,7 @@ function viewOf(panel: Panel, scope: Scope, data: PanelData, compared: PanelData
     ) : (
       empty
     );
-  const readings = readingsOf(frames, panel);
+  const readings = readingsOf(frames, panel, Math.floor(data.latest) * 1_000);
   if (readings.length === 0) {
     const missing = missingReadingOf(panel);
     return missing ? <Readings panel={{ ...panel, show: 'value' }} readings={[missing]} /> : empty;

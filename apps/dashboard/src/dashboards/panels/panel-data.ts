@@ -29,7 +29,7 @@ import { measureQueries } from '../../chart/scrape-interval.ts';
 import { settleAll, warningsOf } from '../../chart/settled-queries.ts';
 import { usePolled, type Polled } from '../../chart/use-polled.ts';
 import { Problem } from '../../live/rest.ts';
-import { clockCorrections, hasEnded } from '../../live/server-clock.ts';
+import { clockCorrections, hasEnded, presentSeconds } from '../../live/server-clock.ts';
 import type { TimeSpan } from '../../route.ts';
 import { useBoard, type BoardState, type BoardTime } from '../board-state.ts';
 import { messageOf } from '../use-action.tsx';
@@ -37,6 +37,8 @@ import { messageOf } from '../use-action.tsx';
 export interface PanelData {
   readonly span: TimeSpan;
   readonly steps: Steps;
+  /** A series without a sample from this time on has ended. */
+  readonly latest: number;
   readonly results: readonly QueryData[];
   readonly warnings: readonly string[];
 }
@@ -207,6 +209,7 @@ async function loadPanel(
   signal: AbortSignal,
 ): Promise<{ data: PanelData; ranges: Map<string, LoadedRange> }> {
   const ranges = new Map<string, LoadedRange>();
+  const startedAt = presentSeconds();
   const instant = (expr: string): Promise<QueryResult> =>
     queryInstant(expr, span.end, QUERY_SERIES_MAX, signal);
   const range = async (expr: string): Promise<QueryResult> => {
@@ -231,7 +234,8 @@ async function loadPanel(
   const warnings = warningsOf(settled);
   if (settled.some(({ truncated }) => truncated)) warnings.unshift(TRUNCATED);
   warnings.push(...undefinedNames.map((name) => `the dashboard has no variable $${name}`));
-  return { data: { span, steps, results, warnings }, ranges };
+  const latest = needsLatest(panel) && span.end <= startedAt ? span.end : steps.end;
+  return { data: { span, steps, latest, results, warnings }, ranges };
 }
 
 function concatResults(results: readonly QueryResult[]): QueryResult {

@@ -13,6 +13,8 @@ import {
 } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useSize } from '../../fleet/use-size.ts';
+import { formatTimeAmong } from '../../format/instant.ts';
+import { presentSeconds } from '../../live/server-clock.ts';
 import { shownText } from '../../shell/shown-name.ts';
 import { LinkedValue, useLinks } from '../links/links.tsx';
 import { formatCell, formatNumber } from './cell-format.ts';
@@ -77,11 +79,12 @@ export function Readings({
               <li
                 key={index}
                 class={isFilled ? 'filled' : undefined}
-                title={`${name}: ${valueText}`}
+                title={`${name}: ${describeEnd(reading) ?? valueText}`}
                 style={{ ...colours, '--characters': String(Math.max(4, text.length)) }}
               >
                 {show === 'both' && <span>{name}</span>}
                 {type === 'gauge' ? <Gauge {...reading} /> : <data value={String(value)}>{text}</data>}
+                {reading.ended && <small class="reading-ended">{describeEnd(reading)}</small>}
                 {type === 'bargauge' && <Bar share={shareOf(value, bounds)} colour={colour} />}
                 {type === 'stat' && panel.sparkline && panel.reduce !== 'rows' && <Trend {...reading} />}
                 <TileLinks name={name} links={expand(field.style.links, { ...reading, valueText })} />
@@ -93,6 +96,12 @@ export function Readings({
       {readings.length > shown.length && <p class="muted">and {readings.length - shown.length} more</p>}
     </>
   );
+}
+
+function describeEnd({ ended, field }: Reading): string | undefined {
+  if (ended === undefined) return undefined;
+  const time = ended.timeMs / 1_000;
+  return `was ${formatCell(ended.value, field)} at ${formatTimeAmong(time, time, presentSeconds())}`;
 }
 
 function coloursByValue({ mappings = [], thresholds = [], colourScale = [] }: Style): boolean {

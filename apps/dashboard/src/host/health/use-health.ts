@@ -19,20 +19,25 @@ export interface Health {
 
 const REFRESH_MS = 10_000;
 const FAULT_SERIES_MAX = 500;
-/** Well within PromQL's lookback, after which a query finds no fault. */
-const SILENT_SECONDS = 120;
+/** The series of a silent host end after three intervals or a minute, and a query then finds no fault. */
+const SILENT_INTERVALS = 2.5;
+const SILENT_SECONDS = { min: 45, max: 120 };
 
 /**
  * @param sources the preferred source first.
  * @param lastSeen the time of the host's newest data, in Unix seconds.
+ * @param intervalSeconds its reporting interval. Imported series keep the lookback.
  */
 export function useHealth(
   { frozen }: HostRoute,
   sources: readonly MachineSource[],
   lastSeen = Infinity,
+  intervalSeconds = Infinity,
 ): Health {
   const query = formatFaultsQuery(sources);
-  const isSilent = lastSeen < Math.min(frozen?.end ?? Infinity, presentSeconds()) - SILENT_SECONDS;
+  const { min, max } = SILENT_SECONDS;
+  const silentSeconds = Math.min(max, Math.max(min, SILENT_INTERVALS * intervalSeconds));
+  const isSilent = lastSeen < Math.min(frozen?.end ?? Infinity, presentSeconds()) - silentSeconds;
   const silentSince = isSilent ? lastSeen : undefined;
   const time = silentSince ?? frozen?.end;
   const { value: faults = [], problem } = usePolled(

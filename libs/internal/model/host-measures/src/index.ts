@@ -14,6 +14,7 @@ export {
   alertExpr,
   availableExpr,
   measureExpr,
+  omitDown,
   sourceExpr,
   type FleetOptions,
   type Select,

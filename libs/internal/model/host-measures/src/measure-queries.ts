@@ -32,6 +32,11 @@ export interface QueryOptions {
   readonly isLarge?: boolean;
   /** Takes the highest or lowest value of a gauge or a utilization in the window, instead of the last. */
   readonly peak?: 'max' | 'min' | undefined;
+  /**
+   * Omits a host while its `up` is 0, so that no window or lookback prolongs its last values. Brokers do not
+   * cache such a query.
+   */
+  readonly omitsDown?: boolean;
   /** Further labels to keep. */
   readonly by?: readonly string[];
 }
@@ -44,6 +49,7 @@ export interface FleetOptions extends QueryOptions {
 
 const IDLE = `mode=~"${IDLE_MODES.join('|')}"`;
 const BUSY = `mode!~"${IDLE_MODES.join('|')}"`;
+const REPORTED = 'job="ringwatch"';
 const [UPTIME] = MEASURE_BY_ID.uptime.agent.names;
 /** The share of a window that an agent's reports must cover for a rate of its idle time. */
 const COVERED_SHARE_MIN = 0.95;
@@ -67,6 +73,28 @@ export function sourceExpr(
   matchers: readonly string[],
   options: QueryOptions,
 ): string {
+  const values = formulaExpr(measure, source, matchers, options);
+  if (!options.omitsDown) return values;
+  if (source === 'agent') return omitDown(values, [REPORTED, ...matchers]);
+  return omitDown(values, [IMPORTED, ...matchers], HOST_LABELS);
+}
+
+/** Removes the series of the hosts whose selected `up` series are all 0. @param labels name a host. */
+export function omitDown(
+  expr: string,
+  matchers: readonly string[],
+  labels: readonly string[] = ['instance'],
+): string {
+  const host = labelList(labels);
+  return `(${expr}) unless on (${host}) max by (${host}) (${selectorOf('up', ...matchers)}) == 0`;
+}
+
+function formulaExpr(
+  measure: MeasureMetrics,
+  source: Source,
+  matchers: readonly string[],
+  options: QueryOptions,
+): string {
   const metrics = measure[source];
   const [name] = metrics.names;
   const isExporter = source === 'exporter';
@@ -76,7 +104,12 @@ export function sourceExpr(
   const isIdleForm = metrics.formula === 'busy' && (options.isLarge || (isExporter && options.isInstant));
   const isInstant = options.isInstant || (isExporter && isIdleForm);
   const window = isExporter && isInstant ? `${SILENCE_MAX_SECONDS}s` : options.window;
-  const rate: Select = (...selector) => `${isInstant ? 'irate' : 'rate'}(${select(...selector)}[${window}])`;
+  const rate: Select = (...selector) => {
+    const series = select(...selector);
+    if (!isInstant) return `rate(${series}[${window}])`;
+    // After a change of a host's labels, the window also holds the ended series, whose rate would be added.
+    return isExporter || isIdleForm ? `irate(${series}[${window}])` : `(irate(${series}[${window}]) and ${series})`;
+  };
   const gauge = (extreme: 'max' | 'min'): Select =>
     options.peak ? (...selector) => `${extreme}_over_time(${select(...selector)}[${window}])` : select;
   switch (metrics.formula) {

@@ -11,6 +11,8 @@ export interface Reading {
   /** The source of the value, for data links. A reduced value has the last row. */
   readonly frame: StyledFrame;
   readonly row: number;
+  /** The last value of a series that has ended before the time shown. `value` is null then. */
+  readonly ended?: { readonly value: Cell; readonly timeMs: number };
 }
 
 /** Returns the reading of a panel without data, if the panel gives a missing value a colour. */
@@ -21,10 +23,30 @@ export function missingReadingOf({ type, style = {} }: Panel): Reading | undefin
   return { name: 'No data', value: null, field, frame: [field], row: 0 };
 }
 
-export function readingsOf(
-  frames: readonly StyledFrame[],
-  { reduce = 'lastNumber', fields }: Panel,
-): Reading[] {
+/** @param endMs the last time at which the queries were evaluated. */
+export function readingsOf(frames: readonly StyledFrame[], panel: Panel, endMs = -Infinity): Reading[] {
+  const readings = reduceFrames(frames, panel);
+  if (!(panel.reduce ?? 'last').startsWith('last')) return readings;
+  const marked = readings.map((reading) => markEnded(reading, endMs));
+  const current = marked.filter(({ ended }) => ended === undefined);
+  if (panel.type === 'pie') return current;
+  // After a change of labels, the newest series of a name continues the others.
+  const byName = Map.groupBy(marked, ({ name }) => name);
+  const isContinued = ({ name, ended }: Reading): boolean =>
+    ended !== undefined &&
+    (byName.get(name) ?? []).some((other) => (other.ended?.timeMs ?? Infinity) > ended.timeMs);
+  return marked.filter((reading) => !isContinued(reading));
+}
+
+function markEnded(reading: Reading, endMs: number): Reading {
+  const { value, field, frame } = reading;
+  const row = field.values.findLastIndex((cell) => cell !== null);
+  const timeMs = frame.find(({ type }) => type === 'time')?.values[row];
+  if (value === null || typeof timeMs !== 'number' || timeMs >= endMs) return reading;
+  return { ...reading, value: null, ended: { value, timeMs } };
+}
+
+function reduceFrames(frames: readonly StyledFrame[], { reduce = 'lastNumber', fields }: Panel): Reading[] {
   const isShown = fieldTest(fields ?? { type: 'number' });
   return frames.flatMap((frame) => {
     const shown = frame.filter((field) => isShown(field) && field.values.length > 0);

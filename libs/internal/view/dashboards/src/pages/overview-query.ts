@@ -12,7 +12,7 @@ import {
   type HostFilter,
   type MeasureMetrics,
 } from '@ringwatch/host-measures';
-import { HOUR, MINUTE, rateWindow, stepFor, subdivideStep, type RangeRequest, type Steps } from './steps.ts';
+import { HOUR, MINUTE, omitsDownAt, rateWindow, stepFor, subdivideStep, type RangeRequest, type Steps } from './steps.ts';
 
 export interface OverviewScope {
   readonly measure: MeasureMetrics;
@@ -64,6 +64,8 @@ const IMPORTED_STEP_SECONDS = 15;
 const INTERVAL_MIN_SECONDS = 30;
 /** A host may have reported less often in the past. */
 const PAST_WINDOW_SECONDS = 300;
+/** The live query of a larger fleet needs the result cache. Its lines end within a window. */
+const UNCACHED_HOSTS_MAX = 50;
 /** A `k` above the number of hosts. */
 const ALL_HOSTS = 1_000_000;
 
@@ -75,7 +77,8 @@ export function planOverview(scope: OverviewScope): OverviewPlan {
   const step = Math.max(usualStep, stepFor(rangeSeconds, pointsPerHost));
   const evaluationStep = chooseEvaluationStep(scope, usualStep, step);
   const sampleStep = subdivideStep(step, rangeSeconds / pointsPerHost, evaluationStep);
-  const values = measureExpr(measure, { ...optionsAt(evaluationStep, scope), by });
+  const omitsDown = omitsDownAt(evaluationStep) && (scope.isFixed || hostCount <= UNCACHED_HOSTS_MAX);
+  const values = measureExpr(measure, { ...optionsAt(evaluationStep, scope), by, omitsDown });
   return { worst, by, evaluationStep, sampleStep, step, values, stepOptions: optionsAt(step, scope) };
 }
 

@@ -35,6 +35,14 @@ export function subdivideStep(step: number, least: number, unit = 1): number {
   return ROUND_STEPS.find((part) => part >= least && step % part === 0 && part % unit === 0) ?? step;
 }
 
+/**
+ * Returns whether a chart omits a host at the steps at which it is down. A longer step summarises the reports
+ * since the previous step, and would lose the last of them.
+ */
+export function omitsDownAt(stepSeconds: number): boolean {
+  return stepSeconds < MINUTE;
+}
+
 /** Returns the multiples of `step` within a span. A refresh thus keeps the earlier points. */
 export function alignSteps({ start, end }: Span, step: number): Steps {
   const last = Math.floor(end / step) * step;

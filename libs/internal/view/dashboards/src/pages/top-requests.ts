@@ -2,11 +2,12 @@
 import {
   findMeasure,
   measureExpr,
+  omitDown,
   reportMatcher,
   selectorOf,
   type HostFilter,
 } from '@ringwatch/host-measures';
-import { MINUTE, rateWindowSeconds, stepFor, type Span } from './steps.ts';
+import { MINUTE, omitsDownAt, rateWindowSeconds, stepFor, type Span } from './steps.ts';
 
 export type TopFunction = 'avg' | 'max' | 'min' | 'last' | 'rate' | 'p95';
 
@@ -50,6 +51,9 @@ const SHIFTS_PER_RANGE = 15;
 /** The name of a selector, before the braces or quoted inside them. */
 const NAME = /^\s*(?:([^\s{]+)|\{\s*(?:__name__\s*=\s*)?"([^"\\]*)"\s*[,}])/;
 
+/** The history of `up` must show its zeros. */
+const UP = /\bup\b/;
+
 /** Returns the step of the sparklines. */
 export function historyStep({ start, end }: Span): number {
   return stepFor(end - start, HISTORY_POINTS_MAX);
@@ -73,8 +77,9 @@ export function planTop(scope: TopScope, step: number, isLarge = false): TopPlan
   const together = reducer === 'rate' ? 'sum' : extreme;
   const windowSeconds = rateWindowSeconds(step, INTERVAL_SECONDS);
   const window = `${windowSeconds}s`;
+  const omitsDown = omitsDownAt(step);
   const builtIn = (hosts?: HostFilter): string | undefined =>
-    measure && measureExpr(measure, { window, hosts, isLarge });
+    measure && measureExpr(measure, { window, hosts, isLarge, omitsDown });
   const series = (hosts: HostFilter): string => {
     const matcher = reportMatcher(hosts);
     if (kind === 'metric') return stepsOf(withMatcher(text, matcher), reducer, step, window);
@@ -92,8 +97,11 @@ export function planTop(scope: TopScope, step: number, isLarge = false): TopPlan
       ['order', order],
       ...labels.map((label): [string, string] => ['label', label]),
     ],
-    history: (hosts) =>
-      measure && reducer !== 'rate' ? series(hosts) : `${together} by (instance) (${series(hosts)})`,
+    history: (hosts) => {
+      if (measure && reducer !== 'rate') return series(hosts);
+      const byHost = `${together} by (instance) (${series(hosts)})`;
+      return omitsDown && !measure && !UP.test(text) ? omitDown(byHost, [reportMatcher(hosts)]) : byHost;
+    },
   };
 }
 
