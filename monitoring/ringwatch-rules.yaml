@@ -925,8 +925,8 @@ groups:
         annotations:
           summary: Several OTLP processes of sender {{ $labels.sender }} write the same series, such as {{
             $labels.metric }}
-          description: Their totals are mixed, because their resources do not tell them apart. Give each process its own
-            service.instance.id.
+          description: Their values are mixed, because their labels do not tell them apart. Give each process its own
+            service.instance.id, or add an attribute in which they differ to promoteResourceAttributes.
       - alert: RingwatchSenderRejected
         expr: time() - max by (job, sender, reason)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason!~"series_budget|schemas_full|native_histogram|delta|resource_collision"}[1m]))

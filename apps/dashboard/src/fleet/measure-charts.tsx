@@ -1,5 +1,11 @@
 import type { JSX } from 'preact';
-import { hostFilters, INSTANT_STEP_MAX_SECONDS, omitsDownAt, rateWindow, stepFor } from '@ringwatch/dashboards';
+import {
+  hostFilters,
+  INSTANT_STEP_MAX_SECONDS,
+  omitsDownAt,
+  rateWindow,
+  stepFor,
+} from '@ringwatch/dashboards';
 import { measureExpr, type HostFilter, type MeasureMetrics } from '@ringwatch/host-measures';
 import { frozen } from '../chart/chart-time.ts';
 import type { Labels } from '../chart/prometheus-api.ts';

@@ -40,7 +40,8 @@ const chartOf = (title: string): Locator =>
 async function loadLines(path: string, metric: string): Promise<Map<string, [number, string][]>> {
   const responded = page.waitForResponse(
     (response) =>
-      response.url().includes('/query_range') && (response.request().postData() ?? response.url()).includes(metric),
+      response.url().includes('/query_range') &&
+      (response.request().postData() ?? response.url()).includes(metric),
   );
   await page.goto(`${system.url}${path}`);
   const { data } = (await (await responded).json()) as {
@@ -86,8 +87,7 @@ test.each([
 
 test('a stat shows the last value of a silent host as past, and a relabelled host once', async () => {
   const queries = [{ expr: 'load1{instance=~"end-.*"}', legend: '{{instance}}' }];
-  const rows = toRows([{ type: 'stat', title: 'Load', queries },
-  ]);
+  const rows = toRows([{ type: 'stat', title: 'Load', queries }]);
   await saveDashboard(system.url, 'ends', { title: 'Ends', rows });
   await page.goto(`${system.url}dashboards/ends?from=${START}&to=${LAST}`);
   const tiles = panelOf(page, 'Load').locator('li');

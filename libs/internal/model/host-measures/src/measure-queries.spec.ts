@@ -237,10 +237,19 @@ test.each([
 
 test.each(MEASURES)('$id omits a host whose up is 0 for all senders', async (measure) => {
   const targets: Target[] = [
-    [{ job: 'ringwatch', instance: 'a' }, { ...AGENT, up: 0 }],
-    [{ job: 'node', instance: 'b:9100' }, { ...EXPORTER, up: 0 }],
+    [
+      { job: 'ringwatch', instance: 'a' },
+      { ...AGENT, up: 0 },
+    ],
+    [
+      { job: 'node', instance: 'b:9100' },
+      { ...EXPORTER, up: 0 },
+    ],
     [{ job: 'node', instance: 'c:9100', sender: '1' }, { up: 0 }],
-    [{ job: 'node', instance: 'c:9100', sender: '2' }, { ...EXPORTER, up: 1 }],
+    [
+      { job: 'node', instance: 'c:9100', sender: '2' },
+      { ...EXPORTER, up: 1 },
+    ],
     [{ job: 'ringwatch', instance: 'c' }, { up: 0 }],
   ];
   expect(await query(measure, targets, { omitsDown: true })).toEqual([['c', EXPECTED[measure.id]]]);

@@ -108,7 +108,9 @@ function formulaExpr(
     const series = select(...selector);
     if (!isInstant) return `rate(${series}[${window}])`;
     // After a change of a host's labels, the window also holds the ended series, whose rate would be added.
-    return isExporter || isIdleForm ? `irate(${series}[${window}])` : `(irate(${series}[${window}]) and ${series})`;
+    return isExporter || isIdleForm
+      ? `irate(${series}[${window}])`
+      : `(irate(${series}[${window}]) and ${series})`;
   };
   const gauge = (extreme: 'max' | 'min'): Select =>
     options.peak ? (...selector) => `${extreme}_over_time(${select(...selector)}[${window}])` : select;

@@ -8,7 +8,15 @@ const INTERVAL_MS = 10_000;
 const ROUNDS = 12;
 
 function totalOf(startMs: number, timeMs: number, value: number, key = 'c'): Total {
-  return { hostId: 'h', sourceId: 's', key, startNs: BigInt(startMs) * 1_000_000n, timeMs, value, isCounting: true };
+  return {
+    hostId: 'h',
+    sourceId: 's',
+    key,
+    startNs: BigInt(startMs) * 1_000_000n,
+    timeMs,
+    value,
+    isCounting: true,
+  };
 }
 
 function start(stored: readonly number[] = []) {

@@ -123,14 +123,19 @@ class WriterRecord {
     for (const total of totals) {
       const writers = this.#series.get(total.key) ?? this.#register(total.key);
       if (writers === undefined) continue;
-      const own = writers.find(({ sourceId, startNs }) => sourceId === total.sourceId && startNs === total.startNs);
+      const own = writers.find(
+        ({ sourceId, startNs }) => sourceId === total.sourceId && startNs === total.startNs,
+      );
       const since = own?.request ?? this.#request;
       const beganMs = own?.beganMs ?? (toMs(total.startNs) || total.timeMs);
       const rival = writers.find(
         (other) => other !== own && other.request >= since && overlaps(other, beganMs, total.timeMs),
       );
       if (rival !== undefined)
-        collision ??= describeCollision(total.key, rival.sourceId === total.sourceId ? EQUAL_SOURCES : OTHER_SOURCES);
+        collision ??= describeCollision(
+          total.key,
+          rival.sourceId === total.sourceId ? EQUAL_SOURCES : OTHER_SOURCES,
+        );
       if (own === undefined) this.#addWriter(writers, total, beganMs);
       else this.#advance(own, total, steps);
     }

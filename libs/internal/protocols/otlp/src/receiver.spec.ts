@@ -174,8 +174,9 @@ async function sendInTurns(metricAt: (timeMs: number) => Metric, turns: string, 
     const resource = { attributes: attributesOf(differs === 'pod' ? { ...SERVICE, pod: name } : SERVICE) };
     const scope = differs === 'scope' ? { name } : {};
     const scopeMetrics = [{ scope, metrics: [metricAt(1_000 * (i + 1))] }];
-    const { response, collision } = await receiver.receive({ resourceMetrics: [{ resource, scopeMetrics }] }, () =>
-      Promise.resolve({ written: 1, refused: 0 }),
+    const { response, collision } = await receiver.receive(
+      { resourceMetrics: [{ resource, scopeMetrics }] },
+      () => Promise.resolve({ written: 1, refused: 0 }),
     );
     expect(response.partialSuccess?.errorMessage).toBe(collision?.detail);
     warnings.push(collision?.detail);
@@ -192,8 +193,11 @@ test.each<[string, 'pod' | 'scope', (timeMs: number) => Metric]>([
   ['counters with one start time', 'scope', (timeMs) => counter(20, timeMs)],
   ['counters without a start time', 'pod', (timeMs) => counter(0, timeMs)],
   ['deltas', 'pod', (timeMs) => counter(timeMs - 500, timeMs, {}, DELTA)],
-])('%s of one instance id collide if another %s takes turns, but not if it takes over', async (_, differs, metricAt) => {
-  const warning = expect.stringContaining('promoteResourceAttributes');
-  expect(await sendInTurns(metricAt, 'abab', differs)).toEqual([undefined, undefined, warning, warning]);
-  expect(new Set(await sendInTurns(metricAt, 'aabb', differs))).toEqual(new Set([undefined]));
-});
+])(
+  '%s of one instance id collide if another %s takes turns, but not if it takes over',
+  async (_, differs, metricAt) => {
+    const warning = expect.stringContaining('promoteResourceAttributes');
+    expect(await sendInTurns(metricAt, 'abab', differs)).toEqual([undefined, undefined, warning, warning]);
+    expect(new Set(await sendInTurns(metricAt, 'aabb', differs))).toEqual(new Set([undefined]));
+  },
+);

@@ -55,7 +55,14 @@ export {
   planOverview,
   type OverviewPlan,
 } from './pages/overview-query.ts';
-export { alignSteps, omitsDownAt, rateWindow, stepFor, type RangeRequest, type Steps } from './pages/steps.ts';
+export {
+  alignSteps,
+  omitsDownAt,
+  rateWindow,
+  stepFor,
+  type RangeRequest,
+  type Steps,
+} from './pages/steps.ts';
 export {
   historyStep,
   metricNameOf,

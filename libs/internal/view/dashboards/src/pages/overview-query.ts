@@ -12,7 +12,16 @@ import {
   type HostFilter,
   type MeasureMetrics,
 } from '@ringwatch/host-measures';
-import { HOUR, MINUTE, omitsDownAt, rateWindow, stepFor, subdivideStep, type RangeRequest, type Steps } from './steps.ts';
+import {
+  HOUR,
+  MINUTE,
+  omitsDownAt,
+  rateWindow,
+  stepFor,
+  subdivideStep,
+  type RangeRequest,
+  type Steps,
+} from './steps.ts';
 
 export interface OverviewScope {
   readonly measure: MeasureMetrics;

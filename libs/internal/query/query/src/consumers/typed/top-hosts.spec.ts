@@ -233,9 +233,15 @@ test.each<[Partial<TopHostsRequest>, number]>([
   const start = bench.hourAgo(3);
   const reports = Array.from({ length: 8 }, (_, minute) => {
     const metrics = { load: minute < 2 ? 9 : 1, jobs_total: 1_000 + 60 * minute };
-    return reportOf('web-1', start + 60 * minute + 30, metrics, { env: minute < 2 ? 'staging' : 'production' });
+    return reportOf('web-1', start + 60 * minute + 30, metrics, {
+      env: minute < 2 ? 'staging' : 'production',
+    });
   });
   await bench.store(reports);
-  const { hosts } = await bench.monitor.topHosts({ ...EMPTY, range: { start, end: start + 480 }, ...request });
+  const { hosts } = await bench.monitor.topHosts({
+    ...EMPTY,
+    range: { start, end: start + 480 },
+    ...request,
+  });
   expect(hosts).toEqual([{ hostId: 'web-1', value: expect.closeTo(value, 2) }]);
 });

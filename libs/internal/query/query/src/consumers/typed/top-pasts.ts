@@ -56,7 +56,8 @@ export function joinLabelPeriods(
     const period = periods.find(({ target }) => hasLabels(labels, target));
     if (period === undefined) return { labels, value, id: formatLabels(labels), endMs: span.endMs };
     const key = keyOfLabels(period.target, labels);
-    return { labels, value, id: JSON.stringify([key.name, key.labels.toSorted()]), endMs: period.endMs };
+    const id = key.name + formatLabels(Object.fromEntries(key.labels));
+    return { labels, value, id, endMs: period.endMs };
   });
   return Array.from(Map.groupBy(parts, ({ id }) => id).values(), (same) => joinParts(same, name, counts));
 }

@@ -44,7 +44,8 @@ export async function reducePromql(
   // An expression that reads `up` decides by itself what a silent host is worth.
   const omitsSilent = 'expression' in query.source && !selectsUp(query.source.expression);
   const needs = omitsSilent ? 'all' : 'relabelled';
-  const found = sources === 'samples' ? [] : await selectPasts(context, { ...span, scope: query.scope, needs });
+  const found =
+    sources === 'samples' ? [] : await selectPasts(context, { ...span, scope: query.scope, needs });
   const pasts = new Map(found.map((past) => [past.hostId, past]));
   const ranked = isInstant ? { ...span, startMs: span.endMs } : span;
   const divided = new Map<Past, SeriesValue[]>();
@@ -65,7 +66,8 @@ export async function reducePromql(
   }
   const counts = await countSamples(query, context, [...divided.keys()]);
   for (const [past, results] of divided)
-    for (const joined of joinLabelPeriods(results, past, span, query.function, counts)) add(past.hostId, joined);
+    for (const joined of joinLabelPeriods(results, past, span, query.function, counts))
+      add(past.hostId, joined);
   return [...warnings, ...infos];
 }
 
@@ -120,7 +122,10 @@ async function labelledHosts(
   return new Set([...present, ...relabelled.groups.flatMap(({ hostIds }) => hostIds), ...scraped]);
 }
 
-function promqlOf({ source, range }: TopQuery, name: TopFunction | 'count'): { text: string; timeMs: number } {
+function promqlOf(
+  { source, range }: TopQuery,
+  name: TopFunction | 'count',
+): { text: string; timeMs: number } {
   const [startMs, endMs] = [Math.round(range.start * 1_000), Math.round(range.end * 1_000)];
   const rangeMs = Math.max(1, endMs - startMs);
   if ('expression' in source) {
