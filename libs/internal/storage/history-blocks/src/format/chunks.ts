@@ -170,11 +170,11 @@ export function decodeValues(
   });
   if (valueType !== 'report' || target.skipsTexts === true) return undefined;
   const [distinct, numbers] = decodeDocument(part.subarray(textsAt, textsAt + size)) as [string[], number[]];
-  return slices.flatMap(({ chunk, from, to }) =>
-    Array.from({ length: to - from }, (_, i) =>
-      String(distinct[numbers[chunk * chunkRows + from + i] as number]),
-    ),
-  );
+  const texts: string[] = [];
+  for (const { chunk, from, to } of slices)
+    for (let at = chunk * chunkRows + from; at < chunk * chunkRows + to; at++)
+      texts.push(String(distinct[numbers[at] as number]));
+  return texts;
 }
 
 function readChunks(
