@@ -274,7 +274,7 @@ const INTRODUCTION = [
   '- `label` is a mapping or a list of `name=value`. `null` selects the default of any key.',
   '- An unknown key is an error that suggests the nearest key. A repeated key is an error, and so is a key',
   '  without a value, unless it takes a list. Errors name the file, line and key, and never print a value.',
-  '- `ringwatch start` runs several processes, so it takes no file.',
+  '- `ringwatch start` [saves its own flags](../operations/install.md#save-the-flags) instead.',
   '',
 ];
 
