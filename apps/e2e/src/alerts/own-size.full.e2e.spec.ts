@@ -1,7 +1,9 @@
 /** A store without a size flag on a small file system. */
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { setTimeout as delay } from 'node:timers/promises';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { LeapingClock } from '../ageing/leaping-clock.ts';
 import { measureSteadyStore } from '../ageing/store-usage.ts';
 import { WatchedBroker } from './watched-broker.ts';
 import { SmallDisk } from '../durability/failing-disk.ts';
@@ -12,11 +14,14 @@ const WAIT = { timeout: 180_000, interval: 500 };
 const MIB = 2 ** 20;
 const FLAGS = [...SHORT_LOG, '--history-window-seconds=10'];
 const STEP_MS = 600_000;
+/** Longer than the interval of the store's maintenance. */
+const FULL_MS = 70_000;
 const START_MS = Date.now() - 23 * 3_600_000;
 
-/** Writes about 1 MiB for each step. */
-async function write(system: WatchedBroker, firstStep: number, steps: number) {
+/** Writes about 1 MiB for each step, when the broker's clock has passed it. */
+async function write(system: WatchedBroker, clock: LeapingClock, firstStep: number, steps: number) {
   for (let step = firstStep; step < firstStep + steps; step++) {
+    await clock.leapTo(START_MS + (step + 1) * STEP_MS);
     const timesMs = Array.from({ length: 1_000 }, (_, i) => START_MS + step * STEP_MS + 500 * i);
     const series = Array.from({ length: 130 }, (_, i) => ({
       labels: { __name__: `m${i}`, instance: 'db-1' },
@@ -68,20 +73,28 @@ rootTest(
     const system = new WatchedBroker();
     const folder = join(system.folder, 'broker', 'store');
     const disk = new SmallDisk(folder, 128);
+    const clock = new LeapingClock(system.folder, START_MS);
+    for (const [name, value] of Object.entries(clock.env)) vi.stubEnv(name, value);
+    onTestFinished(() => void vi.unstubAllEnvs());
     try {
       await system.start(...FLAGS);
-      for (let step = 0; step < 40; step += 10) await write(system, step, 10);
+      for (let step = 0; step < 40; step += 10) await write(system, clock, step, 10);
       await expect.poll(() => system.warnings(), WAIT).toContain('RingwatchStoreFillingUp');
       const grown = await read(system);
       expect(grown).toMatchObject({ evicting: 0 });
 
       disk.fill(MIB);
       await system.start(...FLAGS);
-      await write(system, 40, 0);
-      expect(await read(system)).toMatchObject({ evicting: 0 });
+      // An hour becomes due for sealing, which has no room.
+      await clock.leapTo(START_MS + 46 * STEP_MS);
+      await delay(FULL_MS);
+      await measureSteadyStore(join(system.folder, 'broker'));
+      const full = await read(system);
+      expect(full).toMatchObject({ evicting: 0 });
+      expect(full.bytes).toBeGreaterThanOrEqual(grown.bytes);
       disk.makeRoom();
 
-      for (let step = 40; step < 100; step += 10) await write(system, step, 10);
+      for (let step = 40; step < 100; step += 10) await write(system, clock, step, 10);
       await expect.poll(() => read(system), WAIT).toMatchObject({ evicting: 1, errors: 0 });
       expect((await read(system)).bytes).toBeGreaterThan(grown.bytes);
       const { bavail, blocks } = statfsSync(folder);
