@@ -69,6 +69,8 @@ export class HostCollector {
   /** The sources whose last read failed, so that a failure is logged once rather than every second. */
   readonly #failing = new Set<string>();
   #leftOut = 0;
+  /** Whether the latest report had no capacity left, so that no source was complete. */
+  #isFull = false;
   /** The mounts that are skipped because they exceed {@link MOUNTS_MAX}. */
   #beyond: readonly Mount[] = [];
 
@@ -133,10 +135,12 @@ export class HostCollector {
     const nowMs = this.#clock.monotonicMs();
     const direct = [...this.#sources.keys(), 'filesystems'].filter((name) => !this.#failing.has(name));
     const own = completeness.listSeries([...direct, ...this.#poller.listRead()]);
-    const hasChosen = this.#gate.addTo(report, [extra, ...readings, own], nowMs);
-    const isFull = report.size >= DEFAULT_LIMITS.metricsPerReportMax;
-    const whole = new Set(isFull ? [] : [...direct, ...this.#poller.listWhole()]);
+    const whole = new Set([...direct, ...this.#poller.listWhole()]);
     if (completeness.recordUnmeasured(unmeasuredMounts, nowMs)) whole.delete('filesystems');
+    const isUrgent = !this.#isFull && completeness.awaitsChoice(whole);
+    const hasChosen = this.#gate.addTo(report, [extra, ...readings, own], nowMs, isUrgent);
+    this.#isFull = report.size >= DEFAULT_LIMITS.metricsPerReportMax;
+    if (this.#isFull) whole.clear();
     if (hasChosen) completeness.recordChoice(whole);
     completeness.recordTextFiles(this.#poller.readingOf('textfile'));
     completeness.markComplete(report, whole);

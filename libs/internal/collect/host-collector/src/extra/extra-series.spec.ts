@@ -30,6 +30,15 @@ test('sources that churn every second cause one schema per minute, and keep the 
   expect(changes.length).toBeLessThan(DEFAULT_LIMITS.newSchemasPerHostHourMax);
 });
 
+test('urgent changes are immediate, until they would exceed the quota of schemas', () => {
+  const gate = new SeriesGate();
+  const changes: number[] = [];
+  for (let second = 0; second <= 3_600; second++)
+    if (gate.addTo(new Map(), [readingOf(`a${second}`)], second * 1_000, true)) changes.push(second);
+  expect(changes.slice(0, 14)).toEqual(Array.from({ length: 14 }, (_, i) => i));
+  expect(changes.length).toBeLessThan(0.9 * DEFAULT_LIMITS.newSchemasPerHostHourMax);
+});
+
 test('a series that has disappeared leaves the schema only on request, and not within a minute', () => {
   const gate = new SeriesGate();
   const builder = new ReportBuilder({ hostId: 'web-1', labels: {}, intervalMs: 1_000 });

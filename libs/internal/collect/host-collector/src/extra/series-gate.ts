@@ -5,14 +5,21 @@
  * 1. The set changes at most once per {@link CHANGE_INTERVAL_MS}, for all sources together, and only to add a
  *    series. A series that disappears has no value until the next change removes it, or until a change that
  *    {@link SeriesGate.dropVanished} requests.
- * 2. Extra series get only the capacity that the base metrics leave, in the order of the readings.
+ * 2. An urgent change does not wait for that interval. All changes share a budget, which allows 86 in an hour
+ *    and leaves the rest of the quota to the base metrics and to restarts.
+ * 3. Extra series get only the capacity that the base metrics leave, in the order of the readings.
  */
+import { TokenBucket } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';
 import type { Reading } from './extra-source.ts';
 
 export const CHANGE_INTERVAL_MS = 60_000;
+/** The budget gains a change in less than the interval, so only urgent changes can exhaust it. */
+const REFILL_SECONDS = 50;
+const BURST_CHANGES = 14;
 
 export class SeriesGate {
+  readonly #budget = new TokenBucket(1 / REFILL_SECONDS, 0, BURST_CHANGES);
   #admitted = new Set<string>();
   #changedMs = Number.NEGATIVE_INFINITY;
   #omitted = 0;
@@ -30,11 +37,13 @@ export class SeriesGate {
 
   /**
    * Adds the admitted series to `report`, which holds the base metrics.
+   * @param isUrgent whether to choose the series as soon as the budget allows.
    * @returns true if it has chosen the series from these readings.
    */
-  addTo(report: Map<string, number>, readings: readonly Reading[], nowMs: number): boolean {
+  addTo(report: Map<string, number>, readings: readonly Reading[], nowMs: number, isUrgent = false): boolean {
     const capacity = DEFAULT_LIMITS.metricsPerReportMax - report.size;
-    const mayChange = nowMs - this.#changedMs >= CHANGE_INTERVAL_MS;
+    const isDue = isUrgent || nowMs - this.#changedMs >= CHANGE_INTERVAL_MS;
+    const mayChange = isDue && this.#budget.waitMs(nowMs, 1) === 0;
     if (mayChange) this.#admit(readings, capacity, nowMs);
     // New base series change the schema anyway, so evicting extra series for them costs no further schema.
     if (this.#admitted.size > capacity) this.#admitted = new Set([...this.#admitted].slice(0, capacity));
@@ -57,5 +66,6 @@ export class SeriesGate {
     if (!shrinks && fitting.every((key) => this.#admitted.has(key))) return;
     this.#admitted = new Set(fitting);
     this.#changedMs = nowMs;
+    this.#budget.take(1, nowMs);
   }
 }

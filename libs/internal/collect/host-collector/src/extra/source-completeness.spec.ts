@@ -5,6 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import { FakeClock, MemoryLogger, SeededRandom } from '@ringwatch/kernel/fake';
 import { SOURCE_BY_METRIC, SOURCE_COMPLETE_KEYS } from '@ringwatch/metrics';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { writeTree } from '../fixture-tree.suite.ts';
 import { HostCollector } from '../host-collector.ts';
 import { SourceCompleteness } from './source-completeness.ts';
 
@@ -13,7 +14,7 @@ const LOOKBACK_STEPS = 30;
 const SPACE = { bsize: 1, blocks: 3, bfree: 2, bavail: 1, files: 2, ffree: 1 };
 const NAMES = ['a', 'b', 'c'];
 
-/** A machine whose subjects each have a mount and a process. */
+/** A machine whose subjects each have a mount, a process, a cgroup, an array and a link. */
 class Machine {
   readonly root = mkdtempSync(join(tmpdir(), 'ringwatch-complete-'));
   readonly clock = new FakeClock();
@@ -32,13 +33,14 @@ class Machine {
       if (path.endsWith(`/mount-${this.failingMount}`)) throw new Error('EIO');
       return SPACE;
     };
-    const options = { clock: this.clock, onThread, textfileDir: join(this.root, 'text') };
+    const options = { clock: this.clock, onThread, textfileDir: join(this.root, 'text'), interfaces: ['*'] };
     return new HostCollector(new MemoryLogger(), this.root, options);
   }
 
   /** Returns the second of two reports, which has the readings that the first one has started. */
   async report(): Promise<ReadonlyMap<string, number>> {
     this.#writeProc();
+    this.#writeSys();
     await this.clock.advance(STEP_MS);
     await this.collector.collect();
     do await setImmediate();
@@ -53,10 +55,26 @@ class Machine {
     mkdirSync(join(proc, '1'), { recursive: true });
     const mounts = [...this.subjects].map((name) => `/dev/${name} /mount-${name} ext4 rw 0 0\n`);
     writeFileSync(join(proc, '1/mounts'), mounts.join(''));
+    const arrays = [...this.subjects].map((name) => `md-job-${name} : active raid0 sda[0]\n`);
+    writeFileSync(join(proc, 'mdstat'), arrays.join('\n'));
     for (const name of this.subjects) {
       const pid = 100 + NAMES.indexOf(name);
       mkdirSync(join(proc, `${pid}`));
       writeFileSync(join(proc, `${pid}/stat`), `${pid} (job-${name}) S ${'1 '.repeat(49)}\n`);
+    }
+  }
+
+  #writeSys(): void {
+    const sys = join(this.root, 'sys');
+    rmSync(sys, { recursive: true, force: true });
+    for (const name of this.subjects) {
+      const files = {
+        'fs/cgroup/cgroup.controllers': '',
+        [`fs/cgroup/job-${name}.service/cpu.stat`]: 'usage_usec 1\n',
+        [`fs/cgroup/job-${name}.service/memory.current`]: '1\n',
+        [`class/net/job-${name}/operstate`]: 'up\n',
+      };
+      writeTree(files, sys);
     }
   }
 }
@@ -119,6 +137,8 @@ test('the simulation finds a failing mount that counts as removed', async () => 
 
 test('the simulation finds a source that is complete before its series are admitted', async () => {
   const { markComplete } = Object.getOwnPropertyDescriptors(SourceCompleteness.prototype);
+  const choice = vi.spyOn(SourceCompleteness.prototype, 'awaitsChoice').mockReturnValue(false);
+  onTestFinished(() => choice.mockRestore());
   const spy = vi.spyOn(SourceCompleteness.prototype, 'markComplete');
   spy.mockImplementation(function (this: SourceCompleteness, report, whole) {
     this.recordChoice(whole);
@@ -142,4 +162,17 @@ test('all series of a subject end with the next reading, unless a text file uses
   const shared = await machine.report();
   const kept = keysOf('b').filter((key) => !endsSeries(shared, key));
   expect(kept).toEqual(keysOf('b').filter((key) => key.startsWith('filesystem_')));
+});
+
+test.each([2, 3, 4, 5, 6])('a subject that is gone in reading %i ends at once', async (gone) => {
+  const machine = new Machine();
+  for (let reading = 1; reading < gone - 1; reading++) await machine.report();
+  const before = await machine.report();
+  const keys = [...before.keys()].filter((key) => hasValue(before, key));
+  machine.subjects.delete('a');
+  const report = await machine.report();
+  const ended = keys.filter((key) => endsSeries(report, key));
+  expect(ended).toEqual(keys.filter((key) => subjectOf(key) === 'a'));
+  const sources = new Set(ended.map((key) => SOURCE_BY_METRIC.get(key.split('{')[0] ?? '')));
+  expect(sources).toEqual(new Set(['filesystems', 'processes', 'cgroups', 'raid', 'links']));
 });

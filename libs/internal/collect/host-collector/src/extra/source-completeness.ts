@@ -31,6 +31,11 @@ export class SourceCompleteness {
     return { values: this.#keys };
   }
 
+  /** Whether a source has become whole since the gate's last choice, and needs another to be complete. */
+  awaitsChoice(wholeSources: ReadonlySet<string>): boolean {
+    return !wholeSources.isSubsetOf(this.#chosenFromWhole);
+  }
+
   /** Call it when the gate has chosen the series. */
   recordChoice(wholeSources: ReadonlySet<string>): void {
     this.#chosenFromWhole = wholeSources;
