@@ -4,12 +4,16 @@
  * A request that touches no change of labels and no end passes through.
  */
 import { findRun } from '@ringwatch/partition';
-import type { Matcher } from '@ringwatch/promql';
+import { METRIC_NAME, type Matcher } from '@ringwatch/promql';
+import { HOUR_MS } from '@ringwatch/samples';
+import { UP_MATCHERS } from '../../model/alias-selector.ts';
 import { dependsOnHost, keyOfLabels, seriesLabels } from '../../model/host-labels.ts';
 import { findLabelSpans, isRelabelled, targetOf, type LabelSpan, type Past } from '../../model/past.ts';
 import { isListingFull } from '../listings.ts';
 import { RegexMatchers } from '../regex-matchers.ts';
-import { SeriesFilter } from '../../model/series-filter.ts';
+import { intersectionOf, possibleHostsOf } from '../../model/selector-hosts.ts';
+import { listedValues, SeriesFilter } from '../../model/series-filter.ts';
+import { UP } from '../../model/up.ts';
 import type {
   BatchStream,
   ListedSeries,
@@ -32,6 +36,8 @@ export const PAST_SOURCE: Source = {
     const unclaimed = { streams: [], remaining: read.slices };
     // A typed query identifies a series by its host and key.
     if (request.origin === 'imported' || request.exactRange !== undefined) return unclaimed;
+    if (await lacksStoredUp(read))
+      return { streams: [read.selectWrapped({ ...request, origin: 'imported' })], remaining: [] };
     const marksEnds = request.firstInstantMs !== undefined || request.needsMarkers === true;
     const ofEnds = mayHaveSubjects(request.matchers) ? 'all' : 'ended';
     const span = widenForRollups(request, read.context.nowMs());
@@ -59,6 +65,25 @@ export const PAST_SOURCE: Source = {
     return [];
   },
 };
+
+/**
+ * Whether the request selects only `up`, without rollups, and no report in its range has such a metric.
+ * Expired reports are then no gap, because the computed `up` does not need them.
+ */
+async function lacksStoredUp(read: SourceRead<SeriesRequest>): Promise<boolean> {
+  const { context, request } = read;
+  const { matchers, startMs, endMs, scope, hostIds, rollups, origin } = request;
+  if (rollups !== undefined || origin !== undefined || startMs > context.nowMs() - HOUR_MS) return false;
+  const names = listedValues(matchers, METRIC_NAME);
+  if (names?.length !== 1 || names[0] !== UP) return false;
+  let isStored = false;
+  const ofReports = { matchers: UP_MATCHERS, startMs, endMs, scope, origin: 'reported' } as const;
+  await read.listWrapped(
+    { ...ofReports, hostIds: intersectionOf(possibleHostsOf(matchers).reported, hostIds) },
+    { of: 'series', add: () => void (isStored = true), isFull: () => isStored },
+  );
+  return !isStored;
+}
 
 /** Only samples and the rollups of expired hours can be divided at a change of labels. */
 function selectApart(read: SourceRead<SeriesRequest>, relabelled: readonly Past[]): BatchStream[] {
