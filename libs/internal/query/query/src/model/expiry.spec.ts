@@ -27,6 +27,15 @@ test('history that was imported again under a longer retention is no gap', () =>
   expect(findGaps(92, 90)).toMatchObject([{ from: 76 * DAY, to: 79 * DAY }]);
 });
 
+test('history that a restore has returned under a longer retention is no gap', () => {
+  const restored = { startMs: 60 * DAY_MS, endMs: 75 * DAY_MS, keptMs: 365 * DAY_MS };
+  const past = [{ sinceMs: 0, untilMs: 81 * DAY_MS, retentionMs: 15 * DAY_MS, restored }];
+  const host = { firstSeenMs: 80 * DAY_MS, retentionMs: 365 * DAY_MS, past, oldestMs: 55 * DAY_MS };
+  expect(expiredGaps(expiryOf(host, 82 * DAY_MS), { start: 50 * DAY, end: 82 * DAY })).toMatchObject([
+    { from: 55 * DAY, to: 60 * DAY },
+  ]);
+});
+
 describe('the expired days on day 100, after a change of the retention on day 90', () => {
   function expiredDays(before: number, after: number, firstSeen = 0): number[] {
     const past = [{ sinceMs: 0, untilMs: 90 * DAY_MS, retentionMs: before * DAY_MS }];

@@ -78,7 +78,8 @@ export function expiryOf(host: HostRetention, nowMs: number): Expiry {
       shorter.push(newestMs < part.start * 1_000 ? { ...part, isComplete: true } : part);
     if (range.retentionMs >= retentionMs || oldestMs >= Math.min(firstSeenMs, startMs)) continue;
     const older = { ...range, start: oldestMs / 1_000, end: range.start, prefersSamples: true } as const;
-    imported.push(resentMs >= period.untilMs ? { ...older, isComplete: true } : older);
+    if (resentMs >= period.untilMs) imported.push({ ...older, isComplete: true });
+    else imported.push(...splitAtRestore(older, period, nowMs));
   }
   return [{ start: 0, end: (nowMs - longestMs) / 1_000, retentionMs: longestMs }, ...imported, ...shorter];
 }
