@@ -33,6 +33,8 @@ export interface BackupSystemOptions {
   readonly partitions: number;
   readonly brokers?: number;
   readonly flags?: readonly string[];
+  /** The broker program. Default: this checkout's bundle. */
+  readonly main?: string;
 }
 
 export interface CommandOutcome<T> {
@@ -71,6 +73,7 @@ export class BackupSystem {
     partitions,
     brokers = 1,
     flags = [],
+    main = appMain('broker'),
   }: BackupSystemOptions): Promise<BackupSystem> {
     const folder = mkdtempSync(join(tmpdir(), 'ringwatch-backup-system-'));
     const servers =
@@ -89,12 +92,8 @@ export class BackupSystem {
     ]);
     const consulFlag = `--consul-url=${consul?.url ?? sync.http}`;
     const storeFlags = redis ? [`--redis-url=${redis.url}`] : [];
-    const cluster = await BrokerCluster.start(brokers, folder, [
-      `--partitions=${partitions}`,
-      consulFlag,
-      ...storeFlags,
-      ...flags,
-    ]);
+    const brokerFlags = [`--partitions=${partitions}`, consulFlag, ...storeFlags, ...flags];
+    const cluster = await BrokerCluster.start(brokers, folder, brokerFlags, { main });
     const gateway = await startApp('visualization-gateway', [
       `--config-sync-grpc=${sync.grpc}`,
       ...cluster.brokers.map(({ grpc }) => `--brokers=${grpc}`),
