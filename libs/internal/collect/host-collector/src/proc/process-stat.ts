@@ -9,6 +9,8 @@ const FIELD = {
   childFaults: 8,
   userTicks: 11,
   systemTicks: 12,
+  childUserTicks: 13,
+  childSystemTicks: 14,
   startTicks: 19,
   residentPages: 21,
 } as const;
@@ -20,6 +22,8 @@ export interface ProcessStat {
   /** Distinguishes processes that reuse a process id. */
   readonly startTicks: number;
   readonly cpuTicks: number;
+  /** The CPU time of all descendants that the process and its children have reaped. */
+  readonly childTicks: number;
   /** The minor page faults of the children that have exited, which increase with every such child. */
   readonly childFaults: number;
   readonly residentPages: number;
@@ -41,6 +45,7 @@ export function parseProcessStat(text: string): ProcessStat | undefined {
     isKernelThread,
     startTicks: Number(fields[FIELD.startTicks]),
     cpuTicks,
+    childTicks: Number(fields[FIELD.childUserTicks]) + Number(fields[FIELD.childSystemTicks]),
     childFaults: Number(fields[FIELD.childFaults]),
     residentPages,
   };

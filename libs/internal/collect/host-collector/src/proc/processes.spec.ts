@@ -6,7 +6,7 @@ import { processSource } from './processes.ts';
 
 /** A process of 10 resident pages. */
 const stat = (pid: number, name: string, ticks: number, start = 1, flags = 0): Record<string, string> => ({
-  [`${pid}/stat`]: `${pid} (${name}) S 1 1 1 0 0 ${flags} 0 0 0 0 ${ticks} 7 9 9 0 0 1 0 ${start} 5 10 0\n`,
+  [`${pid}/stat`]: `${pid} (${name}) S 1 1 1 0 0 ${flags} 0 0 0 0 ${ticks} 7 0 0 0 0 1 0 ${start} 5 10 0\n`,
 });
 
 test('processes are summed by name, whatever the name contains and although ids are reused', async () => {

@@ -1,13 +1,13 @@
 /**
  * CPU and resident memory of the busiest processes, summed by name, from `/proc/PID/stat` (proc_pid_stat(5)).
- * A process that starts and exits between two readings is not seen. Processes that are named after their main
- * thread are also summed by program, in series of their own.
+ * Processes that are named after their main thread are also summed by program, in series of their own.
  */
 import { readdirSync } from 'node:fs';
 import type { Clock } from '@ringwatch/kernel';
 import { Busiest, joinReadings, type GroupUsage } from '../extra/busiest.ts';
 import type { SlowSource } from '../extra/extra-source.ts';
 import { ifPresent, readOnThread, readText } from '../read-text.ts';
+import { CpuLedger } from './cpu-ledger.ts';
 import { parseProcessStat, type ProcessStat } from './process-stat.ts';
 import { isThreadName, parseProgramName } from './program-name.ts';
 import type { Programs, ProcessUsage } from './programs.ts';
@@ -30,26 +30,22 @@ export function processSource(proc: string, clock: Clock, allPrograms?: Programs
     byCpu: 5,
     byMemory: 5,
   });
-  let previous = new Map<string, ProcessUsage>();
-  /** The start time of the newest process of the previous reading. */
-  let newestTicks = 0;
+  const ledger = new CpuLedger();
   let pageBytes: number | undefined;
   return {
     periodMs: 10_000,
     async read() {
       pageBytes ??= pageSize();
       const startMs = clock.monotonicMs();
-      const pids = (ifPresent(() => readdirSync(proc)) ?? []).filter((name) => /^\d+$/.test(name));
+      const pids = listPids(proc);
+      const charges = ledger.charge(await readStats(proc, pids.slice(0, PROCESSES_MAX)));
       const current = new Map<string, ProcessUsage>();
       const groups = new Map<string, GroupUsage>();
       const programs = new Map<string, GroupUsage>();
-      for (const pid of pids.slice(0, PROCESSES_MAX)) {
-        const stat = parseProcessStat((await readOnThread(`${proc}/${pid}/stat`)) ?? '');
-        if (stat === undefined) continue;
+      for (const [pid, { stat, ticks, isNew }] of charges) {
         const { name } = stat;
-        const cpuSeconds = ticksSince(previous.get(pid)?.stat, stat, newestTicks) / TICKS_PER_SECOND;
+        const cpuSeconds = ticks / TICKS_PER_SECOND;
         const bytes = stat.residentPages * pageBytes;
-        const isNew = previous.size > 0 && stat.startTicks >= newestTicks;
         current.set(pid, { stat, cpuSeconds, bytes, isNew });
         addUsage(groups, name, { labels: { name }, cpuSeconds, bytes });
         if (!isThreadName(name)) continue;
@@ -57,8 +53,6 @@ export function processSource(proc: string, clock: Clock, allPrograms?: Programs
         if (program === undefined) continue;
         addUsage(programs, `${name} ${program}`, { labels: { name, program }, cpuSeconds, bytes });
       }
-      previous = current;
-      for (const { stat } of current.values()) newestTicks = Math.max(newestTicks, stat.startTicks);
       const problems = pids.length > PROCESSES_MAX ? [`processes beyond ${PROCESSES_MAX} are skipped`] : [];
       const readings = [busiest.readingOf(groups, startMs), busiestPrograms.readingOf(programs, startMs)];
       if (allPrograms !== undefined) readings.push(await allPrograms.read(current, startMs));
@@ -73,10 +67,19 @@ function addUsage(groups: Map<string, GroupUsage>, id: string, usage: GroupUsage
   group.bytes += usage.bytes;
 }
 
-/** An old process that the previous reading missed counts as idle, because its CPU time is not recent. */
-function ticksSince(before: ProcessStat | undefined, now: ProcessStat, newestTicks: number): number {
-  if (before?.startTicks === now.startTicks) return Math.max(0, now.cpuTicks - before.cpuTicks);
-  return now.startTicks >= newestTicks ? now.cpuTicks : 0;
+function listPids(proc: string): string[] {
+  return (ifPresent(() => readdirSync(proc)) ?? []).filter((name) => /^\d+$/.test(name));
+}
+
+async function readStats(proc: string, pids: readonly string[]): Promise<Map<string, ProcessStat>> {
+  const stats = new Map<string, ProcessStat>();
+  for (const pid of pids) {
+    const stat = parseProcessStat((await readOnThread(`${proc}/${pid}/stat`)) ?? '');
+    if (stat !== undefined) stats.set(pid, stat);
+  }
+  // A parent that was read after its child may already have the child's whole time.
+  for (const pid of new Set(pids).difference(new Set(listPids(proc)))) stats.delete(pid);
+  return stats;
 }
 
 /** Node has no call for the page size, so it is derived from this process's size in bytes and in pages. */

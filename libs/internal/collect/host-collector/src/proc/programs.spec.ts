@@ -13,6 +13,7 @@ interface Process {
   readonly parent?: number;
   readonly start?: number;
   readonly ticks?: number;
+  readonly childTicks?: number;
   readonly childFaults?: number;
   readonly pages?: number;
   /** Undefined if the agent may not read the I/O. */
@@ -22,7 +23,7 @@ interface Process {
 function filesOf(pid: string, process: Process): Record<string, string> {
   const { command, uid = 0, parent = 1, start = 1, ticks = 0, childFaults = 0, pages = 1, written } = process;
   const words = command.split(' ');
-  const counts = `0 ${childFaults} 0 0 ${ticks} 0 0 0 0 0 1 0 ${start} 5 ${pages} 0`;
+  const counts = `0 ${childFaults} 0 0 ${ticks} 0 ${process.childTicks ?? 0} 0 0 0 1 0 ${start} 5 ${pages} 0`;
   const io = `wchar: 7\nread_bytes: 4096\nwrite_bytes: ${written}\ncancelled_write_bytes: 0\n`;
   return {
     [`proc/${pid}/stat`]: `${pid} (${words[0]}) S ${parent} 1 1 0 0 0 ${counts}\n`,
@@ -116,6 +117,14 @@ test('a script is charged for the I/O of its exited children that no reading has
   await read(children(9e9));
   expect(await read({ 20: { ...script, childFaults: 50, written: 9e9 + 1e7 } })).toMatchObject({
     'program_written_bytes_per_second{program="sh backup.sh",user="root"}': 1e6,
+  });
+});
+
+test('a script whose short-lived children use a core has that core', async () => {
+  const read = startMachine();
+  await read({ 20: { command: 'sh convert.sh', childTicks: 7_000 } });
+  expect(await read({ 20: { command: 'sh convert.sh', ticks: 5, childTicks: 7_995 } })).toMatchObject({
+    'program_cpu_ratio{program="sh convert.sh",user="root"}': 1,
   });
 });
 
