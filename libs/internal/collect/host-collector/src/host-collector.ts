@@ -3,7 +3,7 @@
  *
  * 1. A missing file, or a file system that fails or hangs (space/space-meter.ts), loses only its own metrics.
  *    Each failure is logged once, and {@link HostCollector.check} reports it until it clears.
- * 2. Counters are read first and synchronously. Only file system space is awaited, and expensive sources are
+ * 2. Counters are read first and synchronously. File system space is awaited, and expensive sources are
  *    read in the background (extra/source-poller.ts).
  * 3. A report never exceeds the brokers' default limits. Extra series are dropped first
  *    (extra/series-gate.ts), and then per-core CPU time.
@@ -52,6 +52,8 @@ export interface HostCollectorOptions
 
 /** Maximum number of file systems measured. */
 const MOUNTS_MAX = 64;
+/** After such a pause, a report waits for new readings instead of repeating those of the previous report. */
+const STALE_MS = 4_000;
 
 export class HostCollector {
   /** Ordered by decreasing importance. */
@@ -68,6 +70,7 @@ export class HostCollector {
   readonly #logger: Logger;
   /** The sources whose last read failed, so that a failure is logged once rather than every second. */
   readonly #failing = new Set<string>();
+  #collectedMs = Number.POSITIVE_INFINITY;
   #leftOut = 0;
   /** Whether the latest report had no capacity left, so that no source was complete. */
   #isFull = false;
@@ -124,6 +127,9 @@ export class HostCollector {
     moveExtraSeries(read, extra);
     const values = this.#withinLimits(space, read);
     const unmeasured = mounts.flatMap(([{ mountpoint }, each]) => (each === undefined ? [mountpoint] : []));
+    const isStale = this.#clock.monotonicMs() - this.#collectedMs >= STALE_MS;
+    this.#collectedMs = this.#clock.monotonicMs();
+    if (isStale) await this.#poller.refresh(this.#space.busyThreads);
     this.#addExtraSeries(values, extra, unmeasured);
     return values;
   }

@@ -78,7 +78,8 @@ export class Busiest {
 export function joinReadings(readings: readonly Reading[]): Reading {
   const values = new Map<string, number>();
   for (const reading of readings) for (const [key, value] of reading.values) values.set(key, value);
-  return { values, select: () => readings.flatMap((reading) => reading.select?.() ?? []) };
+  const leading = readings.flatMap((reading) => reading.leading ?? []);
+  return { values, leading, select: () => readings.flatMap((reading) => reading.select?.() ?? []) };
 }
 
 /** Returns the `size` ids with the highest scores, with a bonus for the current members. */

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { sleep } from '@ringwatch/kernel';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { writeTree } from '../fixture-tree.suite.ts';
@@ -7,7 +8,7 @@ import { ReportBuilder } from '../report-builder.ts';
 import { isBaseSeries } from './base-metrics.ts';
 import type { Reading, SlowSource } from './extra-source.ts';
 import { CHANGE_INTERVAL_MS, SeriesGate } from './series-gate.ts';
-import { HANG_MS, PERIOD_MAX_MS, SourcePoller } from './source-poller.ts';
+import { HANG_MS, PERIOD_MAX_MS, REFRESH_MS, SourcePoller } from './source-poller.ts';
 
 const readingOf = (...keys: string[]): Reading => ({ values: new Map(keys.map((key) => [key, 1])) });
 const sourceOf = (read: () => Promise<Reading>): SlowSource => ({ periodMs: 10_000, read });
@@ -37,6 +38,19 @@ test('urgent changes are immediate, until they would exceed the quota of schemas
     if (gate.addTo(new Map(), [readingOf(`a${second}`)], second * 1_000, true)) changes.push(second);
   expect(changes.slice(0, 14)).toEqual(Array.from({ length: 14 }, (_, i) => i));
   expect(changes.length).toBeLessThan(0.9 * DEFAULT_LIMITS.newSchemasPerHostHourMax);
+});
+
+test('jobs that take turns to lead are always reported, and cost one schema each', () => {
+  const gate = new SeriesGate();
+  const schemas = new Set<string>();
+  for (let second = 0; second < 3_600; second += 10) {
+    const job = `job${(second / 10) % 5}`;
+    const values = new Map<string, number>();
+    gate.addTo(values, [{ ...readingOf(job), leading: [job] }], second * 1_000);
+    expect([...values].filter(([, value]) => value === 1)).toEqual([[job, 1]]);
+    schemas.add([...values.keys()].sort().join());
+  }
+  expect(schemas.size).toBe(5);
 });
 
 test('a series that has disappeared leaves the schema only on request, and not within a minute', () => {
@@ -97,6 +111,30 @@ test('a hanging or failing source loses only its own values, is logged once, and
   ]);
   resolve(readingOf('hanging'));
   expect(await keysAfter(PERIOD_MAX_MS)).toEqual(['hanging', 'good']);
+});
+
+test('a busy machine does not make the readings of a CPU-bound source rarer', async () => {
+  const clock = new FakeClock();
+  const read = async (): Promise<Reading> => sleep(clock, 2_000).then(() => readingOf('a'));
+  const processes = vi.fn<SlowSource['read']>(read);
+  const sensor = vi.fn<SlowSource['read']>(read);
+  const sources = { processes: { ...sourceOf(processes), isCpuBound: true }, sensor: sourceOf(sensor) };
+  const poller = new SourcePoller(sources, clock, new MemoryLogger());
+  for (let second = 0; second < 60; second++) {
+    poller.poll(0);
+    await clock.advance(1_000);
+  }
+  expect(processes).toHaveBeenCalledTimes(6);
+  expect(sensor).toHaveBeenCalledTimes(2);
+});
+
+test('a refresh waits only briefly for a hanging source, and only once', async () => {
+  const clock = new FakeClock();
+  const sources = { hanging: sourceOf(() => new Promise(() => undefined)) };
+  const poller = new SourcePoller(sources, clock, new MemoryLogger());
+  await Promise.all([poller.refresh(0), clock.advance(REFRESH_MS)]);
+  await poller.refresh(0);
+  expect(poller.inFlight).toBe(1);
 });
 
 test('hanging sources leave one pool thread free', () => {

@@ -8,6 +8,8 @@ export interface Reading {
    * change, and the caller adopts the result.
    */
   select?(): readonly string[];
+  /** The keys of the reading's largest consumers, which are reported without delay. */
+  readonly leading?: readonly string[];
   /** Messages for the readiness check. */
   readonly problems?: readonly string[];
 }
@@ -15,6 +17,8 @@ export interface Reading {
 /** A source that is too expensive to read for every report, or whose reads can block. */
 export interface SlowSource {
   readonly periodMs: number;
+  /** Whether the cost of a read is its CPU time. Such a read also takes long because the machine is busy. */
+  readonly isCpuBound?: boolean;
   /** Uses at most one pool thread at a time. A facility that the kernel lacks yields no values. */
   read(): Promise<Reading>;
 }

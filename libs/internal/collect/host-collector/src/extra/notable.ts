@@ -6,10 +6,15 @@
  * 2. A group stays for {@link LINGER_MS} after its last significant reading, because a schema is expensive.
  * 3. As in busiest.ts, a new group must appear in two consecutive readings, and replaces a member of a full
  *    ranking only if it uses twice as much.
+ * 4. The leaders of a ranking are exempt from rule 3, because they may exit before the next reading.
  */
 import { rerank, SIGNIFICANT_BYTES, SIGNIFICANT_CORES } from './busiest.ts';
 
 export const LINGER_MS = 600_000;
+/** A group leads if it has this share of the highest usage, so that noise does not decide a tie. */
+const LEADING_SHARE = 0.75;
+/** Maximum leaders of each ranking. */
+const LEADERS_MAX = 3;
 /** The size of each ranking, and the usage that admits a group to it. */
 const RANKINGS = [
   { measure: 'cores', size: 10, significant: SIGNIFICANT_CORES },
@@ -19,6 +24,13 @@ const RANKINGS = [
 
 /** NaN means that a value is unknown. */
 export type Load = Readonly<Record<(typeof RANKINGS)[number]['measure'], number>>;
+
+/** The ids of groups. */
+export interface Selection {
+  readonly notable: ReadonlySet<string>;
+  /** A subset of the notable groups. */
+  readonly leaders: ReadonlySet<string>;
+}
 
 export class NotableGroups {
   readonly #largestCount: number;
@@ -32,9 +44,10 @@ export class NotableGroups {
     this.#largestCount = largestCount;
   }
 
-  /** Updates the rankings with a reading, and returns the ids of the selected groups. */
-  update(loads: ReadonlyMap<string, Load>, nowMs: number): ReadonlySet<string> {
-    const candidates = [...loads].filter(([id]) => this.#previous?.has(id) ?? true);
+  /** Updates the rankings with a reading. */
+  update(loads: ReadonlyMap<string, Load>, nowMs: number): Selection {
+    const leaders = new Set(RANKINGS.flatMap((ranking) => findLeaders(loads, ranking)));
+    const candidates = [...loads].filter(([id]) => leaders.has(id) || (this.#previous?.has(id) ?? true));
     this.#previous = loads;
     const sizes = new Map<string, number>();
     for (const [id, { bytes }] of candidates) if (bytes > 0) sizes.set(id, bytes);
@@ -52,6 +65,17 @@ export class NotableGroups {
       const ids = rerank([...members.keys()], scores, size, significant);
       ranking.members = new Map(ids.map((id) => [id, significantAtMs.get(id) ?? nowMs]));
     }
-    return new Set([...this.#largest, ...this.#rankings.flatMap(({ members }) => [...members.keys()])]);
+    const ranked = this.#rankings.flatMap(({ members }) => [...members.keys()]);
+    return { notable: new Set([...leaders, ...this.#largest, ...ranked]), leaders };
   }
+}
+
+function findLeaders(loads: ReadonlyMap<string, Load>, ranking: (typeof RANKINGS)[number]): string[] {
+  const { measure, significant } = ranking;
+  const top = [...loads]
+    .filter(([, load]) => load[measure] >= significant)
+    .sort(([, a], [, b]) => b[measure] - a[measure])
+    .slice(0, LEADERS_MAX);
+  const highest = top[0]?.[1][measure] ?? 0;
+  return top.filter(([, load]) => load[measure] >= LEADING_SHARE * highest).map(([id]) => id);
 }

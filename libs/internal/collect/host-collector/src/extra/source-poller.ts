@@ -1,21 +1,25 @@
 /**
- * Reads the slow sources in the background, so that a report never waits for them.
+ * Reads the slow sources in the background, so that frequent reports never wait for them.
  *
  * 1. A report repeats the latest reading of each source. A source has at most one read in flight.
- * 2. A source whose reads are slow is read less often, down to once per {@link PERIOD_MAX_MS}.
+ * 2. A source whose reads are expensive is read less often, down to once per {@link PERIOD_MAX_MS}.
  * 3. A source that fails, or does not respond within {@link HANG_MS}, has no values. The failure is logged
  *    once, and {@link SourcePoller.problems} lists it until it clears.
  * 4. A blocked read holds one of Node's four pool threads. No read starts while {@link BUSY_THREADS_MAX} are
  *    in use, so that one remains for DNS lookups.
  */
-import type { Clock, Logger } from '@ringwatch/kernel';
+import { sleep, type Clock, type Logger } from '@ringwatch/kernel';
 import { NO_READING, type Reading, type SlowSource } from './extra-source.ts';
 
 export const HANG_MS = 30_000;
 export const PERIOD_MAX_MS = 60_000;
 const BUSY_THREADS_MAX = 3;
-/** The pause after a read lasts at least this multiple of the read's duration. */
+/** The pause after a read lasts at least this multiple of the read's cost. */
 const PAUSE_FACTOR = 50;
+/** A read may start this early, so that the jitter of a report does not postpone it to the next one. */
+const EARLY_MS = 500;
+/** The longest wait of {@link SourcePoller.refresh}. */
+export const REFRESH_MS = 1_000;
 /** The longest wait for the first readings, after which the other sources are reported without them. */
 export const WARM_UP_MS = 5_000;
 
@@ -76,6 +80,24 @@ export class SourcePoller {
     return this.#polled.map(({ reading }) => reading ?? NO_READING);
   }
 
+  /** Starts the reads that are due, and waits briefly for them. */
+  async refresh(blockedThreads: number): Promise<void> {
+    const startMs = this.#clock.monotonicMs();
+    const finished = new AbortController();
+    const timeout = sleep(this.#clock, REFRESH_MS, finished.signal);
+    this.#startDue(blockedThreads);
+    await Promise.race([timeout, this.#awaitReads(startMs)]);
+    finished.abort();
+  }
+
+  /** Waits for the reads that start from `startMs` on. The end of one read may start another. */
+  async #awaitReads(startMs: number): Promise<void> {
+    for (let left = this.#polled.length; left > 0; left--) {
+      const started = this.#polled.find(({ sinceMs = -Infinity }) => sinceMs >= startMs);
+      await started?.done;
+    }
+  }
+
   readingOf(source: string): Reading | undefined {
     return this.#polled.find(({ name }) => name === source)?.reading;
   }
@@ -110,6 +132,7 @@ export class SourcePoller {
   async #read(polled: Polled, startMs: number): Promise<void> {
     // The first read competes with the start of the process, so its duration says little about its cost.
     const factor = polled.reading === undefined ? 0 : PAUSE_FACTOR;
+    const cpuAtStart = process.cpuUsage();
     polled.sinceMs = startMs;
     try {
       const reading = await polled.source.read();
@@ -120,8 +143,10 @@ export class SourcePoller {
       this.#fail(polled, error instanceof Error ? error.message : String(error));
     }
     const nowMs = this.#clock.monotonicMs();
-    const pauseMs = Math.min(PERIOD_MAX_MS, (nowMs - startMs) * factor);
-    polled.dueMs = Math.max(startMs + polled.source.periodMs, nowMs + pauseMs);
+    const { user, system } = process.cpuUsage(cpuAtStart);
+    const costMs = Math.min(nowMs - startMs, polled.source.isCpuBound ? (user + system) / 1_000 : Infinity);
+    const pauseMs = Math.min(PERIOD_MAX_MS, costMs * factor);
+    polled.dueMs = Math.max(startMs + polled.source.periodMs - EARLY_MS, nowMs + pauseMs);
     polled.sinceMs = undefined;
   }
 

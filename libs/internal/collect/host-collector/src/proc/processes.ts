@@ -34,6 +34,7 @@ export function processSource(proc: string, clock: Clock, allPrograms?: Programs
   let pageBytes: number | undefined;
   return {
     periodMs: 10_000,
+    isCpuBound: true,
     async read() {
       pageBytes ??= pageSize();
       const startMs = clock.monotonicMs();

@@ -85,12 +85,19 @@ test('processes are summed by script and user, and unreadable I/O has no series'
   expect(listKeys(values, 'per_second{program="python3')).toEqual([]);
 });
 
-test('a new large script is selected in its second reading', async () => {
+test('a new script is selected in its first reading if it leads, and otherwise in its second', async () => {
   const read = startMachine();
-  const leak = { 20: { command: 'python3 leak.py', start: 9, pages: 200_000 } };
+  const scripts = {
+    20: { command: 'python3 leak.py', start: 9, pages: 200_000 },
+    21: { command: 'python3 tie.py', start: 9, pages: 190_000 },
+    22: { command: 'python3 cache.py', start: 9, pages: 100_000 },
+  };
   await read({});
-  expect(listKeys(await read(leak), 'leak.py')).toEqual([]);
-  expect(listKeys(await read(leak), 'leak.py')).toHaveLength(2);
+  const first = await read(scripts);
+  expect(listKeys(first, 'leak.py')).toHaveLength(2);
+  expect(listKeys(first, 'tie.py')).toHaveLength(2);
+  expect(listKeys(first, 'cache.py')).toEqual([]);
+  expect(listKeys(await read(scripts), 'cache.py')).toHaveLength(2);
 });
 
 test('a program that only writes is selected, until it has been idle for a while', async () => {

@@ -165,10 +165,11 @@ export class Programs {
       values.set(keys.read, Math.round(readBytes / seconds));
       values.set(keys.written, Math.round(writtenBytes / seconds));
     }
-    const selected = [...this.#notable.update(loads, nowMs)]
-      .flatMap((id) => Object.values(programs.get(id)?.keys ?? {}))
-      .filter((key) => values.has(key));
-    return { values, select: () => selected };
+    const listKeys = (ids: ReadonlySet<string>): string[] =>
+      [...ids].flatMap((id) => Object.values(programs.get(id)?.keys ?? {})).filter((key) => values.has(key));
+    const { notable, leaders } = this.#notable.update(loads, nowMs);
+    const selected = listKeys(notable);
+    return { values, leading: listKeys(leaders), select: () => selected };
   }
 }
 

@@ -99,16 +99,19 @@ export class CgroupDetails {
       const ioBytesPerSecond = (io.readBytes + io.writtenBytes) / seconds;
       loads.set(id, { cores: cpuSeconds / seconds, bytes, ioBytesPerSecond });
     }
-    const notable = this.#notable.update(loads, nowMs);
+    const { notable, leaders } = this.#notable.update(loads, nowMs);
     await this.#describe(groups, notable, nowMs);
     const values = new Map<string, number>();
     const selected: string[] = [];
+    const leading: string[] = [];
     const titled = new Map<string, Labels>();
     for (const [id, { labels, io }] of groups) {
       const add = (key: string, value: number): void => {
         values.set(key, value);
         if (notable.has(id)) selected.push(key);
       };
+      if (leaders.has(id))
+        leading.push(seriesKeyOf('cgroup_cpu_ratio', labels), seriesKeyOf('cgroup_memory_bytes', labels));
       if (io !== undefined) {
         add(seriesKeyOf('cgroup_read_bytes_per_second', labels), Math.round(io.readBytes / seconds));
         add(seriesKeyOf('cgroup_written_bytes_per_second', labels), Math.round(io.writtenBytes / seconds));
@@ -121,7 +124,7 @@ export class CgroupDetails {
     }
     const listTitled = (): string[] =>
       [...titled].flatMap(([key, labels]) => (isReported(labels) ? key : []));
-    return { values, select: () => [...selected, ...listTitled()] };
+    return { values, leading, select: () => [...selected, ...listTitled()] };
   }
 
   #counts(device: string): boolean {

@@ -40,6 +40,7 @@ export function cgroupSource(sys: string, clock: Clock, details?: CgroupDetails)
   let previous: ReadonlyMap<string, number> | undefined;
   return {
     periodMs: 10_000,
+    isCpuBound: true,
     async read() {
       // A machine in hybrid mode mounts version 2 at `unified`.
       const roots = [`${sys}/fs/cgroup`, `${sys}/fs/cgroup/unified`];
