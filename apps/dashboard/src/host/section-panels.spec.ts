@@ -82,10 +82,12 @@ test('programs replace the sums by name, and a container has its title', () => {
     'program_cpu_ratio{program="python3 a.py",user="ann"}': 0.5,
     'program_cpu_ratio{program="sh",user="ann"}': 0.25,
     'program_cpu_ratio{program="sh",user="root"}': 0.1,
+    'program_cpu_ratio{container="3f2a",program="sh",user="root"}': 0.05,
     'cgroup_cpu_ratio{kind="container",name="3f2a"}': 1,
     'cgroup_info{kind="container",name="3f2a",title="cache"}': 1,
   });
   expect(legends).toEqual([
+    'Busiest processes: sh in cache 5.0 %',
     'Busiest processes: python3 a.py 50 %',
     'Busiest processes: sh (ann) 25 %',
     'Busiest processes: sh (root) 10 %',

@@ -27,6 +27,8 @@ interface ChartSpec {
 }
 
 type Line = Omit<PanelSeries, 'colour'>;
+/** The names of containers, by their ids. */
+type Titles = ReadonlyMap<string, string>;
 
 const ONE_CORE = 'of a core';
 const INODES = 'filesystem_inodes';
@@ -113,12 +115,11 @@ export function sectionsOf(keys: readonly string[], reader: ColumnReader): Secti
     .filter(({ panels }) => panels.length > 0);
 }
 
-/** @param titles the names of containers, by their ids. */
 function panelOf(
   chart: ChartSpec,
   index: SeriesIndex,
   ranked: ColumnReader,
-  titles: ReadonlyMap<string, string>,
+  titles: Titles,
 ): Panel | undefined {
   const { metric, topic, title, unit, legend } = chart;
   const found = index.take(metric);
@@ -130,17 +131,17 @@ function panelOf(
     const name = legend.flatMap((label) => labels[label] ?? []).join(' ');
     const line: Line = {
       label:
-        nameProgram(series, found) ??
+        nameProgram(series, found, titles) ??
         titles.get(name) ??
         (name || Object.values(labels).join(' ') || 'total'),
       read: (reader) => (metric === INODES ? inodesUsed(reader, key) : reader.read(key)),
     };
     const parts = programs.filter((program) => program.labels['name'] === labels['name']);
-    return replaceLines([line], parts);
+    return replaceLines([line], parts, titles);
   });
   const rates = metric.endsWith('_total');
   // An ended series keeps its key, and would use up a colour. A rate gets its value with the next report.
-  const lines = replaceLines(own, successors).filter((line) => rates || hasValue(line.read(ranked)));
+  const lines = replaceLines(own, successors, titles).filter((line) => rates || hasValue(line.read(ranked)));
   const series = selectHighest(lines, ranked);
   const notes = [chart.note ?? [], lines.length > SERIES_MAX ? `top ${SERIES_MAX}` : []];
   const shape = {
@@ -173,18 +174,26 @@ function selectHighest(lines: readonly Line[], ranked: ColumnReader): PanelSerie
 }
 
 /** The user is part of the name only if several users run the program. */
-function nameProgram({ labels }: IndexedSeries, all: readonly IndexedSeries[]): string | undefined {
-  const { program, user } = labels;
+function nameProgram(
+  series: IndexedSeries,
+  all: readonly IndexedSeries[],
+  titles: Titles,
+): string | undefined {
+  const { program, user, container } = series.labels;
   if (program === undefined) return undefined;
-  const isShared = all.some((other) => other.labels['program'] === program && other.labels['user'] !== user);
-  return isShared && user !== undefined ? `${program} (${user})` : program;
+  const name = container === undefined ? program : `${program} in ${titles.get(container) ?? container}`;
+  const isShared = all.some(
+    ({ labels }) =>
+      labels['program'] === program && labels['container'] === container && labels['user'] !== user,
+  );
+  return isShared && user !== undefined ? `${name} (${user})` : name;
 }
 
 /** The sums remain only for the times without programs, such as those before an upgrade of the agent. */
-function replaceLines(sums: Line[], programs: readonly IndexedSeries[]): Line[] {
+function replaceLines(sums: Line[], programs: readonly IndexedSeries[], titles: Titles): Line[] {
   if (programs.length === 0) return sums;
   const lines = programs.map((series): Line => ({
-    label: nameProgram(series, programs) ?? '',
+    label: nameProgram(series, programs, titles) ?? '',
     read: (reader) => reader.read(series.key),
   }));
   const keys = programs.map(({ key }) => key);

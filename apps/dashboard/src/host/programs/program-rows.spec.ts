@@ -45,6 +45,16 @@ test('a container has the title of that time, or else its id', () => {
   expect(namesOf(rowsAt(2, columns))).toEqual(['renamed']);
 });
 
+test('a program has one row per container, which its name states', () => {
+  const rows = rowsAt(0, {
+    'program_resident_bytes{program="nginx",user="root"}': [10],
+    'program_resident_bytes{container="101",program="nginx",user="root"}': [2_000],
+    'program_resident_bytes{container="3f2a",program="nginx",user="root"}': [30],
+    'cgroup_info{kind="container",name="3f2a",title="shop"}': [1],
+  });
+  expect(namesOf(rows)).toEqual(['nginx', 'nginx in 101', 'nginx in shop']);
+});
+
 const ROWS: readonly ProgramRow[] = [
   { id: '1', kind: 'program', name: 'unread', memory: 5 },
   { id: '2', kind: 'program', name: 'writer', memory: 1, written: 10 },

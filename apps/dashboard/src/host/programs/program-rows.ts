@@ -65,12 +65,14 @@ export function readRows(
 ): ProgramRow[] {
   const present = all.filter(({ key }) => typeof window.column(key)[at] === 'number');
   const rows = new Map<string, ProgramRow>();
+  const infos = present.filter(({ measure }) => measure === 'info');
+  const titles = new Map(infos.map(({ labels }) => [labels['name'], labels['title']]));
   for (const series of omitDuplicates(present).filter(({ measure }) => measure !== 'info')) {
-    const subject = identify(series);
+    const subject = identify(series, titles.get(series.labels['container']));
     const row = rows.get(subject.id) ?? subject;
     rows.set(subject.id, { ...row, [series.measure]: window.column(series.key)[at] });
   }
-  for (const series of present.filter(({ measure }) => measure === 'info')) {
+  for (const series of infos) {
     const row = rows.get(identify(series).id);
     if (row === undefined) continue;
     const { title, user } = series.labels;
@@ -89,12 +91,14 @@ function omitDuplicates(present: readonly ProgramSeries[]): ProgramSeries[] {
   return present.filter(({ family, labels }) => family !== 'group' || !split.has(labels['name']));
 }
 
-function identify({ family, labels }: ProgramSeries): ProgramRow {
+function identify({ family, labels }: ProgramSeries, containerTitle?: string): ProgramRow {
   const isCgroup = family === 'cgroup';
   const kind = isCgroup ? (labels['kind'] ?? 'service') : 'program';
   const name = labels['program'] ?? labels['name'] ?? '';
   const user = isCgroup ? undefined : labels['user'];
-  return { id: JSON.stringify([kind, name, user]), name, kind, user };
+  const { container } = labels;
+  const id = JSON.stringify([kind, name, user, container]);
+  return { id, name: container ? `${name} in ${containerTitle ?? container}` : name, kind, user };
 }
 
 export function isResource(column: ProgramColumn): column is Resource {

@@ -43,7 +43,8 @@ export function topConsumersExpr(resource: ConsumedResource, hostIds: readonly s
 export function describeConsumer(resource: ConsumedResource, { labels, value }: RuleSample): string {
   const cut = (name = ''): string => name.slice(0, NAME_LENGTH_MAX).toWellFormed();
   const user = labels['user'] ? ` (user ${cut(labels['user'])})` : '';
-  return `${cut(labels['program'])}${user}, ${USAGE[resource].format(value)}`;
+  const container = labels['container'] ? ` in ${cut(labels['container'])}` : '';
+  return `${cut(labels['program'])}${container}${user}, ${USAGE[resource].format(value)}`;
 }
 
 function formatBytes(bytes: number): string {

@@ -13,6 +13,8 @@ import { readDiskFile, readOnThread } from '../read-text.ts';
 import { listDockerNames } from './docker-api.ts';
 
 const STATE_FILE_BYTES_MAX = 1024 * 1024;
+/** Maximum processes of a cgroup that are searched for conmon. */
+const MONITOR_PROCESSES_MAX = 8;
 const NAME = /^[\w./-]{1,200}$/;
 /** `POD_NAMESPACE_CONTAINER-ID.log` */
 const KUBELET_LOG = /^([^_]+)_([^_]+)_(.+)-([0-9a-f]{64})\.log$/;
@@ -73,12 +75,20 @@ export class ContainerNames {
   }
 
   async #readConmonName(id: string, path: string): Promise<string | undefined> {
-    const monitor = basename(path).replace(/^(libpod|crio)-/, '$1-conmon-');
-    if (monitor === basename(path)) return undefined;
+    const folder = basename(path);
+    // In a unit of Quadlet, the monitor and the container share the unit's cgroup.
+    const isSplit = folder.startsWith('libpod-payload-');
+    const monitor = isSplit ? 'runtime' : folder.replace(/^(libpod|crio)-/, '$1-conmon-');
+    if (monitor === folder) return undefined;
     const pids = (await readOnThread(`${dirname(path)}/${monitor}/cgroup.procs`)) ?? '';
-    const commandLine = await readOnThread(`${this.#paths.proc}/${Number.parseInt(pids, 10)}/cmdline`);
-    const words = (commandLine ?? '').split('\0').slice(0, -1);
-    return words.includes(id) && words.includes('-n') ? words[words.indexOf('-n') + 1] : undefined;
+    // The helpers of a rootless network may precede conmon.
+    for (const pid of pids.match(/\d+/g)?.slice(0, MONITOR_PROCESSES_MAX) ?? []) {
+      const words = ((await readOnThread(`${this.#paths.proc}/${pid}/cmdline`)) ?? '')
+        .split('\0')
+        .slice(0, -1);
+      if (words.includes(id) && words.includes('-n')) return words[words.indexOf('-n') + 1];
+    }
+    return undefined;
   }
 
   async #readDockerName(id: string, path: string): Promise<string | undefined> {

@@ -9,6 +9,7 @@ import { UserNames } from './user-names.ts';
 
 interface Process {
   readonly command: string;
+  readonly cgroup?: string;
   readonly uid?: number;
   readonly parent?: number;
   readonly start?: number;
@@ -28,6 +29,7 @@ function filesOf(pid: string, process: Process): Record<string, string> {
   return {
     [`proc/${pid}/stat`]: `${pid} (${words[0]}) S ${parent} 1 1 0 0 0 ${counts}\n`,
     [`proc/${pid}/cmdline`]: `${words.join('\0')}\0`,
+    [`proc/${pid}/cgroup`]: `1:net_cls:/\n0::${process.cgroup ?? '/'}\n`,
     [`proc/${pid}/status`]: `Name:\t${words[0]}\nUid:\t0\t${uid}\t${uid}\t${uid}\n`,
     ...(written !== undefined && { [`proc/${pid}/io`]: io }),
   };
@@ -133,6 +135,29 @@ test('a script whose short-lived children use a core has that core', async () =>
   expect(await read({ 20: { command: 'sh convert.sh', ticks: 5, childTicks: 7_995 } })).toMatchObject({
     'program_cpu_ratio{program="sh convert.sh",user="root"}': 1,
   });
+});
+
+test("a guest's program is not added to the host's", async () => {
+  const nginx = (cgroup: string): Process => ({ command: 'nginx', pages: 1_000, cgroup });
+  const values = await startMachine()({
+    20: nginx('/system.slice/nginx.service'),
+    21: nginx('/lxc/101/ns/system.slice/nginx.service'),
+    22: nginx(`/lxc/101/ns/system.slice/docker-${'a'.repeat(64)}.scope`),
+    23: nginx(`/../../user.slice/user@1000.service/user.slice/libpod-${'b'.repeat(64)}.scope/container`),
+  });
+  expect(listKeys(values, 'resident').sort()).toEqual([
+    'program_resident_bytes{container="101",program="nginx",user="root"}',
+    'program_resident_bytes{container="aaaaaaaaaaaa",program="nginx",user="root"}',
+    'program_resident_bytes{container="bbbbbbbbbbbb",program="nginx",user="root"}',
+    'program_resident_bytes{program="nginx",user="root"}',
+  ]);
+});
+
+test('the programs of a machine that is itself a container have no container', async () => {
+  const values = await startMachine()({
+    1: { command: 'init', pages: 1_000, cgroup: '/lxc/101/init.scope' },
+  });
+  expect(listKeys(values, 'resident')).toContain('program_resident_bytes{program="init",user="root"}');
 });
 
 test('a reused process id gets the name of its new program', async () => {

@@ -1,12 +1,13 @@
 /**
- * CPU, memory and disk I/O of the notable programs, summed by program and user.
+ * CPU, memory and disk I/O of the notable programs, summed by program, user and container.
  *
- * 1. The name and user of a process rarely change after its start, so they are read at growing intervals.
+ * 1. These labels of a process rarely change after its start, so they are read at growing intervals.
  * 2. `/proc/PID/io` is readable only for the agent's own user, unless the agent has capabilities. A program
  *    has I/O series if the file of any of its processes is readable.
  * 3. The kernel adds the I/O of an exited process to its parent. The part that was already reported for the
  *    child is subtracted, so the parent is charged only for what no reading has seen.
  */
+import { findContainer } from '../containers/container-cgroups.ts';
 import { addIo, NO_IO, subtractIo, type DiskIo } from '../extra/disk-io.ts';
 import type { Reading } from '../extra/extra-source.ts';
 import { NotableGroups, type Load } from '../extra/notable.ts';
@@ -33,7 +34,7 @@ export interface ProcessUsage {
   readonly isNew: boolean;
 }
 
-/** The series of a program and user. */
+/** The series of a program, user and container. */
 type ProgramKeys = Readonly<Record<'cpu' | 'memory' | 'read' | 'written', string>>;
 
 interface TrackedProcess {
@@ -60,6 +61,8 @@ export class Programs {
   readonly #users: UserNames;
   readonly #notable = new NotableGroups(LARGEST_PROGRAMS);
   readonly #tracked = new Map<string, TrackedProcess>();
+  /** The container of process 1. It is the reported machine, so its programs have no container. */
+  #machine: Promise<string | undefined> | undefined;
   #previousMs = Number.NaN;
 
   constructor(proc: string, users: UserNames) {
@@ -124,7 +127,15 @@ export class Programs {
     if (stat.isKernelThread) return formatKeys(stat.name, 'root');
     const commandLine = await this.#readCommandLine(pid);
     const user = commandLine === '' ? undefined : await this.#users.findOwner(pid);
-    return user === undefined ? undefined : formatKeys(nameProgram(stat.name, commandLine), user);
+    if (user === undefined) return undefined;
+    this.#machine ??= this.#readContainer('1');
+    const machine = await this.#machine;
+    const container = await this.#readContainer(pid);
+    return formatKeys(nameProgram(stat.name, commandLine), user, container === machine ? '' : container);
+  }
+
+  async #readContainer(pid: string): Promise<string | undefined> {
+    return findContainer((await readOnThread(`${this.#proc}/${pid}/cgroup`)) ?? '');
   }
 
   async #readCommandLine(pid: string): Promise<string> {
@@ -173,8 +184,8 @@ export class Programs {
   }
 }
 
-function formatKeys(program: string, user: string): ProgramKeys {
-  const labels = { program, user };
+function formatKeys(program: string, user: string, container = ''): ProgramKeys {
+  const labels = { program, user, container };
   return {
     cpu: seriesKeyOf('program_cpu_ratio', labels),
     memory: seriesKeyOf('program_resident_bytes', labels),

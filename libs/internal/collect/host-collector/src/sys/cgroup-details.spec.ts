@@ -81,6 +81,9 @@ test('containers are named without a socket', async () => {
     ...cgroup(`machine.slice/libpod-${idOf('b')}.scope`, 1),
     ...cgroup(`machine.slice/libpod-conmon-${idOf('b')}.scope`, 1, { 'cgroup.procs': '9\n' }),
     'proc/9/cmdline': `/usr/bin/conmon\0--api-version\u00001\0-c\0${idOf('b')}\0-n\0search\0-l\0journald\0`,
+    ...cgroup(`system.slice/shop.service/libpod-payload-${idOf('d')}`, 1),
+    ...cgroup('system.slice/shop.service/runtime', 1, { 'cgroup.procs': '7\n12\n' }),
+    'proc/12/cmdline': `/usr/bin/conmon\0-c\0${idOf('d')}\0-n\0systemd-shop\0`,
     ...cgroup(`system.slice/docker-${idOf('c')}.scope`, 1),
     [`var/lib/docker/containers/${idOf('c')}/config.v2.json`]: JSON.stringify({
       Config: { Env: ['A="Name":"/hunter2"'] },
@@ -92,6 +95,7 @@ test('containers are named without a socket', async () => {
     'cgroup_info{kind="container",name="aaaaaaaaaaaa",title="shop/web-7d4b9/nginx-proxy"}': 1,
     'cgroup_info{kind="container",name="bbbbbbbbbbbb",title="search"}': 1,
     'cgroup_info{kind="container",name="cccccccccccc",title="shop-db-1"}': 1,
+    'cgroup_info{kind="container",name="dddddddddddd",title="systemd-shop"}': 1,
   });
 });
 

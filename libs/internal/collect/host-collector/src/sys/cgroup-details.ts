@@ -6,7 +6,7 @@
  * 2. `io.stat` exists only where the I/O controller is enabled. It lists a request for every layer that the
  *    request passes, so only the devices that the disk metrics count are summed.
  */
-import { existsSync, readdirSync, readlinkSync } from 'node:fs';
+import { existsSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Labels } from '@ringwatch/metrics';
 import type { ContainerNames } from '../containers/container-names.ts';
@@ -178,6 +178,8 @@ export class CgroupDetails {
 /** A cgroup that was removed, or that its owner made private, has no children. */
 export function listChildren(path: string): string[] {
   try {
+    // A folder without subfolders has two links. The check costs less than listing a cgroup's many files.
+    if (statSync(path).nlink === 2) return [];
     const entries = readdirSync(path, { withFileTypes: true });
     return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
   } catch {
