@@ -22,6 +22,7 @@ class Machine {
   failingMount: string | undefined;
   isProcReadable = true;
   collector = this.start();
+  #writtenState = '';
 
   constructor() {
     onTestFinished(() => rmSync(this.root, { recursive: true }));
@@ -39,8 +40,12 @@ class Machine {
 
   /** Returns the second of two reports, which has the readings that the first one has started. */
   async report(): Promise<ReadonlyMap<string, number>> {
-    this.#writeProc();
-    this.#writeSys();
+    const state = [this.isProcReadable, ...this.subjects].join();
+    if (state !== this.#writtenState) {
+      this.#writeProc();
+      this.#writeSys();
+    }
+    this.#writtenState = state;
     await this.clock.advance(STEP_MS);
     await this.collector.collect();
     do await setImmediate();
