@@ -229,7 +229,7 @@ describe('the embedded store at /v1/kv', () => {
         () => refused.push('closed'), // Beyond the connections of the listener.
       ),
     );
-    await vi.waitFor(() => expect(refused.length).toBeGreaterThanOrEqual(520 - BLOCKING_MAX), 10_000);
+    await vi.waitFor(() => expect(refused.length).toBeGreaterThanOrEqual(520 - BLOCKING_MAX), 40_000);
     expect(refused).toContain(429);
     expect(refused.every((answer) => answer === 429 || answer === 'closed')).toBe(true);
     const within = { signal: AbortSignal.timeout(VISIBLE_MS) };

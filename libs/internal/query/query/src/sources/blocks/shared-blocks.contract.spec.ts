@@ -137,7 +137,7 @@ async function open(route: 'local' | 'routed') {
     const { data, warnings, explanation } = await ask(thread, { ...span, ...request, explain: true });
     expect(warnings).toEqual([]);
     expect(Object.keys(explanation.reads).sort()).toEqual(
-      route === 'local' ? ['blocks'] : ['blocks', 'sealed'],
+      route === 'local' ? ['blocks', 'pasts'] : ['blocks', 'pasts', 'sealed'],
     );
     return data;
   };
