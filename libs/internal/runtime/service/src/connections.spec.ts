@@ -90,10 +90,11 @@ describe('a listener answers within a second while there are', () => {
 
 test('connections with unread responses are evicted', async () => {
   const { port, connections } = await listening({ connectionsMax: 20 });
-  const dialled = Array.from({ length: 25 }, () =>
-    dial(port, 'GET /long HTTP/1.1\r\nHost: localhost\r\n\r\n'),
+  const dialled = await Promise.all(
+    Array.from({ length: 25 }, () => dial(port, 'GET /long HTTP/1.1\r\nHost: localhost\r\n\r\n')),
   );
-  await Promise.all(dialled);
+  // The server shares this thread, so the second must not include its writes to the socket buffers.
+  await expect.poll(() => dialled.every((socket) => socket.destroyed || socket.bytesRead > 0)).toBe(true);
   for (let i = 0; i < 5; i++) expect(await livez(port)).toBe(200);
   expect(connections.size).toBeLessThanOrEqual(20);
 });
