@@ -1,7 +1,7 @@
 // Certificates with chosen lifetimes, and loopback servers that present them, for the tests of checks.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -29,9 +29,8 @@ export function createTestAuthority({ rootDays = 365, intermediateDays = 200 } =
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-checked-'));
   const read = (file) => readFileSync(join(folder, file), 'utf8');
   const openssl = (command) => execFileSync('openssl', command.split(' '), { cwd: folder, stdio: 'pipe' });
-  const sign = (name, signer, days, extension) => {
-    const subject = `-subj /O=Example/CN=${name} -addext ${extension}`;
-    openssl(`req ${NEW_KEY} ${subject} -keyout ${name}.key -out ${name}.csr`);
+  const sign = (name, signer, days, extension, key = `${NEW_KEY} -keyout ${name}.key`) => {
+    openssl(`req ${key} -subj /O=Example/CN=${name} -addext ${extension} -out ${name}.csr`);
     const dates = `-startdate ${formatDate(-400)} -enddate ${formatDate(days)}`;
     const issuer = `-keyfile ${signer}.key ${signer === name ? '-selfsign' : `-cert ${signer}.pem`}`;
     openssl(`ca -batch -notext -config ca.cnf ${issuer} ${dates} -in ${name}.csr -out ${name}.pem`);
@@ -45,6 +44,12 @@ export function createTestAuthority({ rootDays = 365, intermediateDays = 200 } =
     issue(days, names = 'DNS:localhost,DNS:shop.example,IP:127.0.0.1') {
       sign('leaf', 'intermediate', days, `subjectAltName=${names}`);
       return { key: read('leaf.key'), cert: read('leaf.pem') + read('intermediate.pem') };
+    },
+    certify(name, signer, days, { extension = 'basicConstraints=critical,CA:true', rsaBits } = {}) {
+      const newKey = rsaBits === undefined ? NEW_KEY : `-newkey rsa:${rsaBits} -nodes`;
+      const hasKey = existsSync(join(folder, `${name}.key`));
+      sign(name, signer, days, extension, `${hasKey ? '-new -key' : `${newKey} -keyout`} ${name}.key`);
+      return { key: read(`${name}.key`), cert: read(`${name}.pem`) };
     },
     remove: () => rmSync(folder, { recursive: true }),
   };

@@ -137,6 +137,11 @@ export interface TestAuthority {
   readonly caFile: string;
   /** With negative `days`, the certificate has expired. `names` is OpenSSL's `subjectAltName`. */
   issue(days: number, names?: string): TlsIdentity;
+  /**
+   * Returns one certificate, by default a CA's. A name keeps its key, so a second call renews or cross-signs it.
+   * @param signer an earlier name, such as `root` or `intermediate`, or `name` itself
+   */
+  certify(name: string, signer: string, days: number, options?: { readonly extension?: string; readonly rsaBits?: number }): TlsIdentity;
   remove(): void;
 }
 

@@ -22,6 +22,7 @@ const METRICS = [
   'probe_success',
   'probe_duration_seconds',
   'probe_ssl_earliest_cert_expiry',
+  'probe_ssl_last_chain_expiry_timestamp_seconds',
   'probe_http_status_code',
   'probe_failed_due_to_regex',
   'probe_ip_addr_hash',
@@ -111,8 +112,10 @@ function explainFailure({ values }: Probe): string {
   return "no valid response; the prober's log has the cause, such as a timeout or a rejected certificate";
 }
 
+/** The verified chain has the root, and none of the needless certificates that a server may send. */
 function expiryOf(probe: Probe | undefined): number | undefined {
-  return probe?.values['probe_ssl_earliest_cert_expiry'];
+  const verified = probe?.values['probe_ssl_last_chain_expiry_timestamp_seconds'];
+  return verified ?? probe?.values['probe_ssl_earliest_cert_expiry'];
 }
 
 function keyOf(labels: Labels): string {

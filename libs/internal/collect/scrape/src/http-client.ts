@@ -18,7 +18,7 @@ import { promisify } from 'node:util';
 import { gunzip, gunzipSync } from 'node:zlib';
 import { closeIdleSockets, Fault, isLoopback, stripBrackets, type Clock } from '@ringwatch/kernel';
 import { openTunnel, proxyLoginOf, selectProxy, serverNameOf, type ProxyChoice } from './http-proxy.ts';
-import { isHeaderError, readLeniently } from './lenient-response.ts';
+import { HEAD_BYTES_MAX, readLeniently } from './lenient-response.ts';
 import { expectServerName, ServerNameAgent, type ServerNameOptions } from './server-name.ts';
 
 export { proxyOfEnvironment } from './http-proxy.ts';
@@ -80,10 +80,10 @@ const HTTPS = { open: requestHttps, agent: new ServerNameAgent(POOL), defaultPor
 /** For a smaller gzipped body, the hand-overs to the thread pool cost more than the decompression. */
 const POOLED_GZIP_BYTES_MIN = 32 * 1024;
 /**
- * Go accepts responses of hand-written servers, such as lines that end in LF. The strict parser protects
+ * Go accepts responses of hand-written servers, such as chunks that end in LF. The strict parser protects
  * proxies from request smuggling, and this client forwards nothing.
  */
-const PARSING = { insecureHTTPParser: true, maxHeaderSize: 1024 * 1024 };
+const PARSING = { insecureHTTPParser: true, maxHeaderSize: HEAD_BYTES_MAX };
 const COMPRESSION = /\b(?:br|compress|deflate|gzip|snappy|zstd)\b/i;
 const REDIRECTS_MAX = 10;
 export const REDIRECT_STATUSES: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
@@ -162,6 +162,15 @@ function markForLoopback(url: URL, headers: Record<string, string>): Record<stri
 
 /** @throws {Fault} `out_of_range` if the body exceeds `bytesMax`. */
 export async function readBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {
+  return decompress(
+    await readEncodedBody(response, bytesMax),
+    response.headers['content-encoding'],
+    bytesMax,
+  );
+}
+
+/** Reads the body without decompressing it. @throws {Fault} `out_of_range` if it exceeds `bytesMax`. */
+export async function readEncodedBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
@@ -169,7 +178,17 @@ export async function readBody(response: IncomingMessage, bytesMax: number): Pro
     if (size > bytesMax) throw tooLarge(bytesMax);
     chunks.push(chunk);
   }
-  return decompress(Buffer.concat(chunks), response.headers['content-encoding'], bytesMax);
+  return Buffer.concat(chunks);
+}
+
+/** Returns the destination of a redirect, or undefined for any other response. */
+export function readLocation({ statusCode = 0, headers }: IncomingMessage): string | undefined {
+  if (!REDIRECT_STATUSES.has(statusCode) || !headers.location) return undefined;
+  // Node reads each byte as a character, which `URL` would encode as two bytes.
+  return headers.location.replaceAll(
+    /[\x80-\xff]/g,
+    (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
 }
 
 export async function readSecret(secret: Secret): Promise<string> {
@@ -198,9 +217,10 @@ async function followRedirects(request: HttpRequest): Promise<IncomingMessage> {
   let settings = http;
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
     const response = await sendOne(location, { http: settings, headers, signal });
-    if (http.followsRedirects === false || !REDIRECT_STATUSES.has(response.statusCode ?? 0)) return response;
+    const next = readLocation(response);
+    if (http.followsRedirects === false || next === undefined) return response;
     response.destroy();
-    location = new URL(response.headers.location ?? '', location);
+    location = new URL(next, location);
     if (location.origin !== origin)
       settings = { proxy: http.proxy, tls: { ...http.tls, cert: undefined, key: undefined } };
     else if (settings === http) Object.assign(location, { username, password });
@@ -211,22 +231,19 @@ async function followRedirects(request: HttpRequest): Promise<IncomingMessage> {
 /** A server may close an idle connection at the moment of its reuse. The request then gets a new one. */
 function send(url: URL, options: RequestOptions, body: string | undefined): Promise<IncomingMessage> {
   const { open, agent, defaultPort } = url.protocol === 'https:' ? HTTPS : HTTP;
-  // A tunnel or a given connection serves one request, and a POST must not be repeated.
-  const isRepeatable = body === undefined && !('socket' in options) && !('createConnection' in options);
   return new Promise((resolve, reject) => {
     let hasResponse = false;
     const request = open(url, { agent, ...PARSING, ...options }, (response) => {
       hasResponse = true;
       resolve(response);
     });
+    request.once('socket', readLeniently);
     request.on('error', (error) => {
       const isStale = request.reusedSocket && !hasResponse;
       const isAborted = options.signal?.aborted ?? false;
       if (isStale && isAborted) closeIdleSockets(agent, `${request.host}:${url.port || defaultPort}`);
       const isRetried = isStale && !isAborted;
-      if (isHeaderError(error) && !hasResponse && isRepeatable)
-        resolve(readLeniently(open(url, { ...options, agent: false }).end()));
-      else if (isRetried) resolve(send(url, { ...options, agent: false }, body));
+      if (isRetried) resolve(send(url, { ...options, agent: false }, body));
       else reject(error);
     });
     request.end(body);
@@ -291,7 +308,7 @@ export function describeError(error: unknown): string {
   return message === 'aborted' ? 'the connection closed before the end of the response' : message.trim();
 }
 
-function tooLarge(bytesMax: number): Fault {
+export function tooLarge(bytesMax: number): Fault {
   return new Fault('out_of_range', `the response is larger than ${bytesMax} bytes`, {
     reason: 'scrape_too_large',
   });

@@ -116,8 +116,7 @@ test.each<[string, number, Module, string, string?]>([
   ['11 redirects', 0, 'http', 'plain', '/hops/11'],
   ['an expected redirect', 1, 'moved', 'plain', '/hops/1'],
   ['a redirect to TLS', 1, 'http', 'plain', '/to/secure'],
-  ['a redirect from TLS', 1, 'http', 'secure', '/to/plain'],
-  ['a redirect to a refusing server', 0, 'http', 'secure', '/to/refusing'],
+  ['a redirect to a refusing server', 0, 'http', 'plain', '/to/refusing'],
   ['an open port', 1, 'tcp', 'plain'],
   ['a closed port', 0, 'tcp', 'refusing'],
   ['a port with TLS', 1, 'tls', 'secure'],
@@ -127,6 +126,21 @@ test.each<[string, number, Module, string, string?]>([
   expect(real['probe_success']).toBe(success);
   expect(toComparable(own)).toEqual(toComparable(real));
 });
+
+test.each([
+  ['plain', 1],
+  ['refusing', 0],
+])(
+  "a redirect from TLS to a %s server has blackbox exporter's values, and also the expiry",
+  async (to, success) => {
+    const expiries = ['probe_ssl_earliest_cert_expiry', 'probe_ssl_last_chain_expiry_timestamp_seconds'];
+    const { own, real } = await probeBoth('http', 'secure', `/to/${to}`);
+    expect(real['probe_success']).toBe(success);
+    expect(toComparable(own, ...expiries)).toEqual(toComparable(real));
+    for (const expiry of expiries)
+      expect(((own[expiry] as number) - Date.now() / 1_000) / 86_400).toBeCloseTo(30, 1);
+  },
+);
 
 test('both count the delay of a slow server as processing', async () => {
   const { own, real } = await probeBoth('http', 'secure', '/slow');

@@ -7,7 +7,7 @@ export class CheckFailure extends Fault {
   /** @param summary becomes a label value, so it must be short, stable and free of the server's text. */
   constructor(
     readonly summary: string,
-    explanation: string,
+    readonly explanation: string,
   ) {
     super('unavailable', `${summary}: ${explanation}`, { reason: 'scrape_failed' });
   }

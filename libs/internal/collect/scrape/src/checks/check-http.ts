@@ -1,9 +1,18 @@
 /** Requests the URL of an HTTP check, and tests the final response. */
 import type { IncomingMessage } from 'node:http';
 import { Fault } from '@ringwatch/kernel';
-import { httpGet, readBody, REDIRECT_STATUSES, sendRequest, type SingleRequest } from '../http-client.ts';
+import {
+  httpGet,
+  readEncodedBody,
+  readLocation,
+  REDIRECT_STATUSES,
+  sendRequest,
+  type SingleRequest,
+} from '../http-client.ts';
 import type { Check, Target } from '../target.ts';
 import { CheckFailure, toCheckFailure } from './check-failure.ts';
+import { CookieJar } from './cookie-jar.ts';
+import { decodePage } from './decode-page.ts';
 import type { HttpObservation } from './observation.ts';
 import { openConnection, type CheckRun } from './open-connection.ts';
 
@@ -13,7 +22,13 @@ export const BODY_BYTES_MAX = 10 * 1024 * 1024;
 export async function checkHttp({ url, timeoutMs }: Target, check: Check, run: CheckRun): Promise<void> {
   const { observation, clock, signal } = run;
   const followsRedirects = !check.statuses.some((status) => REDIRECT_STATUSES.has(status));
-  const send = (location: URL, request: SingleRequest) => sendMeasured(location, request, run);
+  const cookies = new CookieJar(new URL(url));
+  const send = async (location: URL, request: SingleRequest): Promise<IncomingMessage> => {
+    const headers = { ...request.headers, ...cookies.headersFor(location) };
+    const response = await sendMeasured(location, { ...request, headers }, run);
+    cookies.store(location, response.headers['set-cookie'] ?? [], clock.nowMs());
+    return response;
+  };
   const request = { url, http: { followsRedirects }, headers: { accept: '*/*' }, timeoutMs, clock, signal };
   const body = await httpGet({ ...request, send }, (response) => readMeasured(response, run)).catch(
     (error: unknown) => {
@@ -32,15 +47,18 @@ async function sendMeasured(url: URL, request: SingleRequest, run: CheckRun): Pr
   if (url.protocol !== 'http:' && url.protocol !== 'https:')
     throw new CheckFailure('redirect failed', 'the location is not an HTTP or HTTPS URL');
   observation.response = undefined;
-  observation.tls = undefined;
-  const connection = await openConnection(url, run);
+  const connection = await openConnection(url, run).catch((error: unknown) => {
+    if (observation.redirects === 0) throw error;
+    const { summary, explanation } = toCheckFailure(error, 'connection failed');
+    throw new CheckFailure(summary, `${explanation} (after a redirect to ${url.origin})`);
+  });
   const startMs = clock.monotonicMs();
   const response = await sendRequest(url, { ...request, connection }).catch((error: unknown) => {
     throw toCheckFailure(error, 'invalid response');
   });
   observation.phasesMs.processing += clock.monotonicMs() - startMs;
   observation.response = observeResponse(response);
-  if (REDIRECT_STATUSES.has(observation.response.status)) observation.redirects++;
+  if (readLocation(response) !== undefined) observation.redirects++;
   return response;
 }
 
@@ -58,7 +76,8 @@ function observeResponse({ statusCode = 0, httpVersion, headers }: IncomingMessa
 async function readMeasured(response: IncomingMessage, { observation, clock }: CheckRun): Promise<Buffer> {
   const startMs = clock.monotonicMs();
   try {
-    const body = await readBody(response, BODY_BYTES_MAX);
+    const encoded = await readEncodedBody(response, BODY_BYTES_MAX);
+    const body = await decodePage(encoded, response.headers['content-encoding'] ?? '', BODY_BYTES_MAX);
     observation.bodyBytes = body.length;
     return body;
   } catch (error) {

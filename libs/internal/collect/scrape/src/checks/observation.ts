@@ -4,9 +4,9 @@ import type { Labels } from '@ringwatch/metrics';
 export type Phase = 'resolve' | 'connect' | 'tls' | 'processing' | 'transfer';
 
 export interface TlsObservation {
-  /** Unix time of the first expiry in the server's chain, without its root. */
+  /** Unix time of the first expiry in the chain. A verified root counts only if the server sent it. */
   readonly earliestExpirySeconds: number;
-  /** The same for the verified chain, including its root. Undefined if the verification failed. */
+  /** The same, always including the root. Undefined if the verification failed. */
   readonly chainExpirySeconds: number | undefined;
   readonly leafLabels: Labels;
   readonly version: string;
@@ -28,6 +28,8 @@ export class Observation {
   firstLookup: { readonly durationMs: number; readonly ipVersion: number } | undefined;
   /** Of the last connection. */
   tls: TlsObservation | undefined;
+  /** Of each connection with TLS. An entry is undefined until its handshake has completed. */
+  readonly handshakes: (TlsObservation | undefined)[] = [];
   /** Of the last request. */
   response: HttpObservation | undefined;
   redirects = 0;

@@ -2,14 +2,22 @@
  * Opens the connection of a check. It shares no connection or TLS session, so each run measures every phase
  * and sees the current certificate.
  */
+import { constants } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
-import { connect as connectTls, type ConnectionOptions } from 'node:tls';
+import {
+  checkServerIdentity,
+  connect as connectTls,
+  DEFAULT_CIPHERS,
+  type ConnectionOptions,
+  type TLSSocket,
+} from 'node:tls';
 import { stripBrackets, type Clock } from '@ringwatch/kernel';
 import { tlsOptionsOf } from '../http-client.ts';
 import { toCheckFailure } from './check-failure.ts';
 import type { Observation } from './observation.ts';
-import { explainRejection, observeTls } from './peer-certificate.ts';
+import { explainRejection, observeTls, readCertificates } from './peer-certificate.ts';
+import { findFirstExpiry, isRoot, type Chain } from './trust-path.ts';
 
 export interface CheckRun {
   readonly caFile: string | undefined;
@@ -22,22 +30,65 @@ export interface CheckRun {
 /** The time for each address of a name, except the last. Node's 250 ms abandon a distant server. */
 const ADDRESS_TIMEOUT_MS = 2_000;
 
+/** The rules that browsers and Go share, where Node's defaults differ. */
+const AS_IN_BROWSERS: ConnectionOptions = {
+  // Old appliances have RSA keys of 1,024 bits, or lack the renegotiation extension of RFC 5746.
+  ciphers: `${DEFAULT_CIPHERS}:@SECLEVEL=1`,
+  secureOptions: constants.SSL_OP_LEGACY_SERVER_CONNECT,
+  // Only the alternative names count.
+  checkServerIdentity: (host, certificate) =>
+    checkServerIdentity(host, { ...certificate, subject: { ...certificate.subject, CN: '' } }),
+};
+
+/** The errors of a chain that has led OpenSSL to an unknown or expired CA. */
+const DEAD_ENDS = new Set([
+  'CERT_HAS_EXPIRED',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+]);
+
 /** Resolves once the server's certificate is verified, if the scheme has TLS. @throws {CheckFailure} */
 export async function openConnection(url: URL, run: CheckRun): Promise<Socket> {
   const host = stripBrackets(url.hostname);
   const hasTls = url.protocol === 'https:' || url.protocol === 'tls:';
   const port = Number(url.port || (hasTls ? 443 : 80));
-  const tlsOptions = hasTls ? await readTlsOptions(host, run.caFile) : undefined;
-  const socket = await connectTcp(host, port, run);
-  return tlsOptions === undefined ? socket : startTls(socket, tlsOptions, run);
+  const { observation, clock } = run;
+  observation.tls = undefined;
+  if (!hasTls) return connectTcp(host, port, run);
+  const index = observation.handshakes.push(undefined) - 1;
+  const options = await readTlsOptions(host, run.caFile);
+  const handshake = async (trust: ConnectionOptions) => {
+    const socket = await startTls(await connectTcp(host, port, run), { ...options, ...trust }, run);
+    const peer = readCertificates(socket, options.ca as string | undefined, clock.nowMs());
+    observation.tls = observeTls(socket, peer);
+    observation.handshakes[index] = observation.tls;
+    return { socket, peer };
+  };
+  const first = await handshake({});
+  const { chain } = first.peer;
+  const isValid = chain.length > 1 && findFirstExpiry(chain) * 1_000 > clock.nowMs();
+  const hasMissedChain = isValid && DEAD_ENDS.has(String(first.socket.authorizationError));
+  const { socket, peer } = hasMissedChain ? await handshake(trustOnly(chain)) : first;
+  if (!socket.authorized) throw explainRejection(socket, peer, clock.nowMs());
+  return socket;
+}
+
+/**
+ * OpenSSL tries one chain, whereas browsers and Go try all. These options make it verify the given chain.
+ * Only a root is a trust anchor, so the intermediates gain no trust.
+ */
+function trustOnly(chain: Chain): ConnectionOptions {
+  const intermediates = chain.slice(1, -1).filter((issuer) => !isRoot(issuer));
+  return { ca: [...intermediates, ...chain.slice(-1)].map(String), allowPartialTrustChain: false };
 }
 
 async function readTlsOptions(host: string, caFile: string | undefined): Promise<ConnectionOptions> {
   try {
     const ca = caFile === undefined ? undefined : { file: caFile };
-    // RFC 6066 forbids an IP address in SNI.
-    const serverName = isIP(host) === 0 ? host : undefined;
-    return { host, ...(await tlsOptionsOf({ ca, serverName })) } as ConnectionOptions;
+    // RFC 6066 forbids an IP address and a final dot in SNI.
+    const serverName = isIP(host) === 0 ? host.replace(/\.$/, '') : undefined;
+    return { host, ...(await tlsOptionsOf({ ca, serverName })), ...AS_IN_BROWSERS } as ConnectionOptions;
   } catch (error) {
     throw toCheckFailure(error, 'ca_file unreadable');
   }
@@ -69,7 +120,7 @@ async function connectTcp(host: string, port: number, run: CheckRun): Promise<So
   }
 }
 
-async function startTls(socket: Socket, options: ConnectionOptions, run: CheckRun): Promise<Socket> {
+async function startTls(socket: Socket, options: ConnectionOptions, run: CheckRun): Promise<TLSSocket> {
   const { observation, clock, signal } = run;
   const startMs = clock.monotonicMs();
   // The handshake completes for any certificate, so that an expired one has a date. No data is sent to a
@@ -82,8 +133,6 @@ async function startTls(socket: Socket, options: ConnectionOptions, run: CheckRu
     throw toCheckFailure(error, 'TLS handshake failed');
   }
   observation.phasesMs.tls += clock.monotonicMs() - startMs;
-  observation.tls = observeTls(secured);
-  if (!secured.authorized) throw explainRejection(secured, observation.tls, clock.nowMs());
   return secured;
 }
 

@@ -26,8 +26,8 @@ const HELP = {
   probe_http_uncompressed_body_length: 'Bytes in the body of the final response',
   probe_http_last_modified_timestamp_seconds: 'Last-Modified of the final response, as Unix time',
   probe_http_duration_seconds: 'Duration of each phase, for all requests together',
-  probe_ssl_earliest_cert_expiry: 'Unix time at which the first certificate of the server expires',
-  probe_ssl_last_chain_expiry_timestamp_seconds: 'Unix time at which the verified chain expires',
+  probe_ssl_earliest_cert_expiry: 'Unix time at which the first certificate of any server on the way expires',
+  probe_ssl_last_chain_expiry_timestamp_seconds: 'Unix time at which the first verified chain expires',
   probe_ssl_last_chain_info: "The identity of the server's certificate",
   probe_tls_version_info: 'The negotiated TLS version',
   probe_tls_cipher_info: 'The negotiated cipher suite',
@@ -54,7 +54,8 @@ function* listGauges({ isHttp, observation, durationMs, cause }: CheckResult): G
   yield ['probe_dns_lookup_time_seconds', toSeconds(observation.firstLookup?.durationMs ?? 0)];
   yield ['probe_ip_protocol', observation.firstLookup?.ipVersion ?? 0];
   if (isHttp) yield* listHttpGauges(observation);
-  if (observation.tls !== undefined) yield* listTlsGauges(observation.tls, isHttp);
+  yield* listExpiryGauges(observation.handshakes);
+  if (observation.tls?.chainExpirySeconds !== undefined) yield* listTlsGauges(observation.tls, isHttp);
 }
 
 function* listHttpGauges(observation: Observation): Generator<Gauge> {
@@ -71,10 +72,16 @@ function* listHttpGauges(observation: Observation): Generator<Gauge> {
     yield ['probe_http_duration_seconds', toSeconds(phaseMs), { phase }];
 }
 
+/** A server that is down may have the first expiry, and another server's expiry would resolve its alert. */
+function* listExpiryGauges(handshakes: Observation['handshakes']): Generator<Gauge> {
+  if (handshakes.length === 0 || !handshakes.every((tls) => tls !== undefined)) return;
+  yield ['probe_ssl_earliest_cert_expiry', Math.min(...handshakes.map((tls) => tls.earliestExpirySeconds))];
+  const expiries = handshakes.map((tls) => tls.chainExpirySeconds);
+  if (expiries.every((seconds) => seconds !== undefined))
+    yield ['probe_ssl_last_chain_expiry_timestamp_seconds', Math.min(...expiries)];
+}
+
 function* listTlsGauges(tls: TlsObservation, isHttp: boolean): Generator<Gauge> {
-  yield ['probe_ssl_earliest_cert_expiry', tls.earliestExpirySeconds];
-  if (tls.chainExpirySeconds === undefined) return;
-  yield ['probe_ssl_last_chain_expiry_timestamp_seconds', tls.chainExpirySeconds];
   yield ['probe_ssl_last_chain_info', 1, tls.leafLabels];
   yield ['probe_tls_version_info', 1, { version: tls.version }];
   if (isHttp) yield ['probe_tls_cipher_info', 1, { cipher: tls.cipher }];

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { brotliCompressSync, constants, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -13,6 +14,7 @@ import {
 import { Scraper } from '../scraper.ts';
 import { BODY_BYTES_MAX } from './check-http.ts';
 import { checkOnce, parseChecks } from './checks.suite.ts';
+import { encoded, serveRaw } from './sites.suite.ts';
 
 const authority = createTestAuthority();
 const TRUST = { ca_file: authority.caFile };
@@ -49,6 +51,27 @@ test.each<[string, RequestListener, object?]>([
   const { values, failure } = await checkOnce((await serve(handler)).url, options);
   expect(values).toMatchObject({ probe_success: 0, [`probe_failure_info{cause="${cause}"}`]: 1 });
   expect(failure).toMatch(new RegExp(`^${cause}: .`));
+});
+
+const FAST_BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } };
+
+test.each<[string, (body: Buffer) => Buffer]>([
+  ['gzip', gzipSync],
+  ['deflate', deflateSync],
+  ['br', (body) => brotliCompressSync(body, FAST_BROTLI)],
+  ['zstd', zstdCompressSync],
+  ['gzip, gzip', (body) => gzipSync(gzipSync(body))],
+])('the size limit applies after the decompression of %s', async (encoding, compress) => {
+  const { url, server } = await serveRaw(encoded(encoding, compress(Buffer.alloc(BODY_BYTES_MAX + 1))));
+  onTestFinished(() => void server.close());
+  expect((await checkOnce(url)).failure).toMatch(/^response too large: /);
+});
+
+test('a handshake continues with a server that lacks the renegotiation extension', async () => {
+  // A ServerHello of TLS 1.2 with a random value, no session, a cipher, and no extensions.
+  const hello = Buffer.from(`160303002a020000260303${'01'.repeat(32)}00c02f00`, 'hex');
+  const address = await listen((socket) => socket.once('data', () => socket.end(hello)));
+  expect((await checkOnce(`tls://${address}`)).failure).toMatch(/^connection closed: /);
 });
 
 test('a rejected certificate has its cause, and its server receives no request', async () => {

@@ -166,7 +166,7 @@ test.each(SEEDS)(
 test.for<PlantedBug>([
   ['exposition.ts', 'end = endOfEntry(text, start);', ''],
   ['exposition.ts', 'next === undefined ? quoted', 'true ? quoted'],
-  ['lenient-response.ts', 'HEADER_ERRORS.has(code)', 'false'],
+  ['http-client.ts', "request.once('socket', readLeniently);", ''],
   ['prometheus/job-manager.ts', 'matchesHidden: true', 'matchesHidden: false'],
 ])('the comparison finds a bug in %s: %s', { tags: ['full'], timeout: 120_000 }, async (bug) => {
   const planted = await importWithBug<Parts>(
