@@ -16,6 +16,7 @@ const SYSTEM_PREFIXES = [
   'forks_',
   'interrupts_',
   'load',
+  'md_broken',
   'md_disks',
   'md_state',
   'meminfo_',

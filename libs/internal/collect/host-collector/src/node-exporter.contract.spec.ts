@@ -23,8 +23,11 @@ type Values = ReadonlyMap<string, number>;
 
 const AGENT_ONLY =
   /^(agent|cgroup|process_group|program|temperature|uptime|textfile|zfs_arc|memory_limit)_|_estimated$/;
-/** Node exporter reads systemd only on request, and judges the clock by another field of adjtimex. */
-const NOT_COMPARABLE = /^(systemd_|timex_)/;
+/**
+ * Node exporter reads systemd only on request, and judges the clock by another field of adjtimex. It has no
+ * `md_broken`, and not all its releases have `Hugetlb`.
+ */
+const NOT_COMPARABLE = /^(systemd_|timex_|md_broken)|"Hugetlb"/;
 const TCPSTAT_SUCCESS = 'node_scrape_collector_success{collector="tcpstat"}';
 /** Gauges of a few units, which the two programs change by running. */
 const SMALL_COUNTS = /^(processes_|tcp_sockets|tcp_connections|sockstat|disk_io_in_flight)/;

@@ -55,7 +55,7 @@ const METRICS_BY_SOURCE: Readonly<Record<string, readonly string[]>> = {
     'cgroup_info',
   ],
   systemd: ['systemd_unit_state', 'systemd_service_restart_total'],
-  raid: ['md_disks', 'md_disks_required', 'md_state'],
+  raid: ['md_broken', 'md_disks', 'md_disks_required', 'md_state'],
 };
 
 /** The key of each source's series {@link SOURCE_COMPLETE_METRIC}, by the source's name. */

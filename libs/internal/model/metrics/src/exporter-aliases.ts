@@ -65,9 +65,9 @@ const RENAMED = {
 export const KERNEL_FIELDS = {
   meminfo_bytes: words(`
     Active Active_anon Active_file AnonHugePages AnonPages CommitLimit Committed_AS DirectMap1G DirectMap2M
-    DirectMap4k Dirty HardwareCorrupted Hugepagesize Inactive Inactive_anon Inactive_file KernelStack Mapped
-    Mlocked PageTables Percpu Shmem ShmemHugePages ShmemPmdMapped Slab SReclaimable SUnreclaim SwapCached
-    Unevictable VmallocTotal VmallocUsed Writeback Zswap Zswapped
+    DirectMap4k Dirty HardwareCorrupted Hugepagesize Hugetlb Inactive Inactive_anon Inactive_file KernelStack
+    Mapped Mlocked PageTables Percpu Shmem ShmemHugePages ShmemPmdMapped Slab SReclaimable SUnreclaim
+    SwapCached Unevictable VmallocTotal VmallocUsed Writeback Zswap Zswapped
   `),
   meminfo_huge_pages: words('Free Rsvd Surp Total'),
   vmstat_total: words('oom_kill pgfault pgmajfault pgpgin pgpgout pswpin pswpout'),

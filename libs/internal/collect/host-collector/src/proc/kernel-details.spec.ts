@@ -26,7 +26,7 @@ test('the parsers keep the listed fields, and skip underflowed and truncated val
   });
 });
 
-test('only the option ro makes a file system read-only', () => {
+test('the option errors=remount-ro does not make a file system read-only', () => {
   const samples = new Samples();
   for (const mount of parseMounts('/dev/a / ext4 rw,errors=remount-ro 0 0\n/dev/b /b ext4 ro,noatime 0 0\n'))
     addMount(mount, false, samples);

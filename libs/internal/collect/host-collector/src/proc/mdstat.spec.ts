@@ -27,6 +27,26 @@ test.each([
   ]);
 });
 
+test.each([
+  ['broken raid5 sdd[2](F) sdc[1](F) sdb[0]', 'super 1.2 level 5, 512k chunk, algorithm 2 [3/1] [U__]', 1],
+  ['active raid5 sdd[2](F) sdc[1](F) sdb[0]', 'super 1.2 level 5, 512k chunk, algorithm 2 [3/1] [U__]', 1],
+  ['active raid6 sdc[1] sdb[0]', 'super 1.2 level 6, 512k chunk, algorithm 2 [4/2] [UU__]', 0],
+  ['active raid1 sdb[0]', 'super 1.2 [3/1] [U__]', 0],
+  ['broken (read-only) raid0 sdb[0]', 'super 1.2 512k chunks', 1],
+  ['active linear sdc[1] sdb[0]', 'super 1.2 0k rounding', 0],
+  ['unheard-of raid1 sdc[1] sdb[0]', 'super 1.2 [2/2] [UU]', 1],
+  ['inactive sdb[0](S)', 'super 1.2', 1],
+  ['inactive sdc[1] sdb[0]', 'super external:/md127/0', 1],
+  ['inactive sdc[1](S) sdb[0](S)', 'super external:imsm', 0],
+])('"%s" with "%s" keeps its state, and md_broken is %i', (line, status, broken) => {
+  const samples = new Samples();
+  addMdstat(`md0 : ${line}\n      10402 blocks ${status}\n\n`, samples);
+  expect(selectedValues(samples)).toMatchObject({
+    'md_broken{device="md0"}': broken,
+    [`md_state{device="md0",state="${line.split(' ')[0]}"}`]: 1,
+  });
+});
+
 test('a kernel without RAID has an empty reading, which ends the series of former arrays', async () => {
   const reading = await raidSource(writeTree({})).read();
   expect(reading.values.size).toBe(0);
@@ -36,5 +56,5 @@ test('a kernel without RAID has an empty reading, which ends the series of forme
 test('the number of arrays is limited', () => {
   const samples = new Samples();
   addMdstat(Array.from({ length: 100 }, (_, i) => `md${i} : inactive sda[0]\n\n`).join(''), samples);
-  expect(samples.values.size).toBe(9 * ARRAYS_MAX);
+  expect(samples.values.size).toBe(10 * ARRAYS_MAX);
 });

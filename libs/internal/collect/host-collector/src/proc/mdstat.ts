@@ -1,4 +1,4 @@
-/** The software RAID arrays of `/proc/mdstat`, with node exporter's labels and meanings. */
+/** The software RAID arrays of `/proc/mdstat`, with node exporter's labels and meanings, and `md_broken`. */
 import { existsSync } from 'node:fs';
 import type { SlowSource } from '../extra/extra-source.ts';
 import { readStart } from '../read-text.ts';
@@ -7,10 +7,14 @@ import { Samples } from './samples.ts';
 export const ARRAYS_MAX = 32;
 const FILE_BYTES_MAX = 64 * 1024;
 /** An array's first line has its members, and its indented lines have its status. */
-const ARRAY = /^(md\S*) : (active|inactive)\b(.*)((?:\n[ \t]+\S.*)*)/gm;
+const ARRAY = /^(md\S*) : (\S{0,32})(.*)((?:\n[ \t]+\S.*)*)/gm;
 /** The value of the label `state`, by the kernel's name of a running or pending operation. */
 const OPERATIONS = { recovery: 'recovering', resync: 'resync', check: 'check' };
 const STATES = ['active', 'inactive', ...Object.values(OPERATIONS)];
+/** Older kernels call an array active although it lacks more than this number of disks. */
+const TOLERATED_LOSSES: Readonly<Record<string, number>> = { raid4: 1, raid5: 1, raid6: 2 };
+/** A container only holds the disks of other arrays, and is always inactive. Their metadata names a path. */
+const CONTAINER = /super external:\w/;
 
 /** The kernel locks each array while it writes the file, so the read uses a thread. */
 export function raidSource(proc: string): SlowSource {
@@ -27,10 +31,10 @@ export function raidSource(proc: string): SlowSource {
 
 export function addMdstat(text: string, samples: Samples): void {
   const arrays = [...text.matchAll(ARRAY)].slice(0, ARRAYS_MAX);
-  for (const [, device = '', activity, members = '', status = ''] of arrays) {
+  for (const [, device = '', activity = '', members = '', status = ''] of arrays) {
     const count = (mark: string): number => members.split(mark).length - 1;
     // An array without redundancy, such as RAID 0, states no counts and needs all its members.
-    const implied = activity === 'active' ? count('[') : 0;
+    const implied = activity === 'inactive' ? 0 : count('[');
     const [, required = implied, active = implied] = /\[(\d+)\/(\d+)\]/.exec(status) ?? [];
     samples.add('md_disks_required', Number(required), { device });
     samples.add('md_disks', Number(active), { device, state: 'active' });
@@ -38,6 +42,11 @@ export function addMdstat(text: string, samples: Samples): void {
     samples.add('md_disks', count('(S)'), { device, state: 'spare' });
     const operation = Object.entries(OPERATIONS).find(([name]) => new RegExp(`${name} ?=`).test(status));
     const current = operation?.[1] ?? activity;
-    for (const state of STATES) samples.add('md_state', Number(state === current), { device, state });
+    for (const state of new Set([...STATES, current]))
+      samples.add('md_state', Number(state === current), { device, state });
+    const level = /\braid\d+\b/.exec(members)?.[0] ?? '';
+    const tolerated = TOLERATED_LOSSES[level] ?? Number(required) - 1;
+    const works = activity === 'active' && Number(required) - Number(active) <= tolerated;
+    samples.add('md_broken', Number(!works && !CONTAINER.test(status)), { device });
   }
 }

@@ -39,6 +39,8 @@ export interface Mount {
   readonly mountpoint: string;
   readonly fstype: string;
   readonly isReadOnly?: boolean;
+  /** A file system that has shut down fails reads and writes, but may still answer statfs. */
+  readonly isShutDown?: boolean;
   /** True for a network or FUSE file system, or a mount below one. */
   readonly served: boolean;
 }
@@ -155,8 +157,12 @@ function visibleMounts(text: string): ReadonlyMap<string, Omit<Mount, 'served'>>
     if (mountpoint !== '/' && visible.size > 0)
       for (const other of visible.keys()) if (other.startsWith(`${mountpoint}/`)) visible.delete(other);
     visible.delete(mountpoint);
-    const isReadOnly = options.split(',').includes('ro');
-    visible.set(mountpoint, { device, mountpoint, fstype, ...(isReadOnly && { isReadOnly }) });
+    const flags = options.split(',');
+    // After an error, current kernels keep the option `rw` of ext4, and add `emergency_ro`.
+    const isReadOnly = flags.includes('ro') || flags.includes('emergency_ro');
+    const isShutDown = flags.includes('shutdown');
+    const states = { ...(isReadOnly && { isReadOnly }), ...(isShutDown && { isShutDown }) };
+    visible.set(mountpoint, { device, mountpoint, fstype, ...states });
   }
   return visible;
 }
@@ -170,12 +176,12 @@ function parentsOf(path: string): string[] {
 
 /** Queries take the `device` of all series of a file system from `filesystem_readonly`. */
 export function addMount(
-  { device, mountpoint, fstype, isReadOnly }: Mount,
+  { device, mountpoint, fstype, isReadOnly, isShutDown = false }: Mount,
   isFailing: boolean,
   samples: Samples,
 ): void {
   samples.add('filesystem_readonly', Number(isReadOnly === true), { device, mountpoint, fstype });
-  samples.add('filesystem_device_error', Number(isFailing), { mountpoint, fstype });
+  samples.add('filesystem_device_error', Number(isFailing || isShutDown), { mountpoint, fstype });
 }
 
 export function addSpace(

@@ -7,12 +7,14 @@ const LIMITED = { memory_limit_bytes: 2 ** 30, memory_limit_used_bytes: 1_000_00
 const v2 = (limit: string): Record<string, string> => ({
   'sys/fs/cgroup/memory.max': `${limit}\n`,
   'sys/fs/cgroup/memory.current': '1063000000\n',
-  'sys/fs/cgroup/memory.stat': 'anon 990000000\nactive_file 10000000\ninactive_file 63000000\n',
+  'sys/fs/cgroup/memory.stat':
+    'anon 990000000\nactive_file 10000000\ninactive_file 50000000\nslab_reclaimable 3000000\n',
 });
 const v1 = (limit: string): Record<string, string> => ({
   'sys/fs/cgroup/memory/memory.limit_in_bytes': `${limit}\n`,
   'sys/fs/cgroup/memory/memory.usage_in_bytes': '1063000000\n',
-  'sys/fs/cgroup/memory/memory.stat': 'inactive_file 1\ntotal_inactive_file 63000000\n',
+  'sys/fs/cgroup/memory/memory.stat':
+    'inactive_file 1\ntotal_inactive_file 60000000\ntotal_active_file 3000000\n',
 });
 
 test.each([

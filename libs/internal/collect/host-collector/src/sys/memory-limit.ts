@@ -8,14 +8,19 @@ import type { HostPaths } from '../host-paths.ts';
 import { Samples } from '../proc/samples.ts';
 import { readText } from '../read-text.ts';
 
-/** The files of cgroup v2 and v1, and the field of `memory.stat` that has the inactive file cache. */
+/** The files of cgroup v2 and v1, and the fields of `memory.stat` that the kernel can reclaim. */
 const LAYOUTS = [
-  { folder: 'fs/cgroup', limit: 'memory.max', usage: 'memory.current', cache: /^inactive_file (\d+)$/m },
+  {
+    folder: 'fs/cgroup',
+    limit: 'memory.max',
+    usage: 'memory.current',
+    cache: /^(?:inactive_file|active_file|slab_reclaimable) (\d+)$/gm,
+  },
   {
     folder: 'fs/cgroup/memory',
     limit: 'memory.limit_in_bytes',
     usage: 'memory.usage_in_bytes',
-    cache: /^total_inactive_file (\d+)$/m,
+    cache: /^total_(?:inactive_file|active_file) (\d+)$/gm,
   },
 ];
 /** cgroup v1 expresses "no limit" as a number close to 2^63. */
@@ -31,7 +36,8 @@ export function memoryLimitSource({ sys }: HostPaths): SlowSource {
       const readFile = (name: string): string => readText(`${sys}/${layout.folder}/${name}`);
       const limitBytes = Number.parseInt(readFile(layout.limit), 10);
       if (Number.isNaN(limitBytes) || limitBytes > LIMIT_BYTES_MAX) return samples;
-      const cacheBytes = Number(layout.cache.exec(readFile('memory.stat'))?.[1] ?? 0);
+      let cacheBytes = 0;
+      for (const [, bytes] of readFile('memory.stat').matchAll(layout.cache)) cacheBytes += Number(bytes);
       const usageBytes = Number.parseInt(readFile(layout.usage), 10);
       samples.add('memory_limit_bytes', limitBytes);
       samples.add('memory_limit_used_bytes', Math.max(0, usageBytes - cacheBytes));
