@@ -6,10 +6,13 @@ groups:
     rules:
       - alert: HostOffline
         expr: (up{job="ringwatch", synthetic!="true"} or on (instance) topk by (instance) (1, max without (__host__,
-          replica, __replica__, prometheus_replica) (label_replace(label_join((up{job!="ringwatch",
-          job!="ringwatch-system"} == 0 and on (job, host_name, instance, host)
-          last_over_time(node_load1{job!="ringwatch"}[10m]) or timestamp(node_load1{job!="ringwatch"})) > bool
-          time() - 180, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          replica, __replica__, prometheus_replica) (label_replace(label_join(0 *
+          (changes(up{job!="ringwatch", job!="ringwatch-system"}[10m]) >= 4 and
+          avg_over_time(up{job!="ringwatch", job!="ringwatch-system"}[5m]) < 0.6 and
+          node_load1{job!="ringwatch"}) or (up{job!="ringwatch", job!="ringwatch-system"} == 0 and on (job,
+          host_name, instance, host) last_over_time(node_load1{job!="ringwatch"}[10m]) or
+          timestamp(node_load1{job!="ringwatch"})) > bool time() - 180, "__host__", "\n", "host_name",
+          "instance", "host"), "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))) or on
           (instance) (0 * max without (alertname, alertstate, severity) (ALERTS{alertname="HostOffline",
           alertstate="firing", job!="ringwatch"}) unless on (job, instance)
@@ -33,6 +36,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*") and on
           (__host__) label_join(ALERTS{alertname="HostOffline"}, "__host__", "", "instance"))
         for: 30s
+        keep_firing_for: 2m
         labels:
           severity: warning
         annotations:
@@ -69,6 +73,7 @@ groups:
           == 1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))) < 0.1
         for: 2m
+        keep_firing_for: 3m
         labels:
           severity: critical
         annotations:
@@ -99,15 +104,20 @@ groups:
           description: The estimate extrapolates the last 10 minutes. Find the growing files, or enlarge the file system.
       - alert: HostMemoryLow
         expr: ((memory_available_bytes + clamp_min((zfs_arc_size_bytes < memory_total_bytes) - zfs_arc_min_bytes, 0)
-          or memory_available_bytes) / (memory_total_bytes > 0) or on (instance) min without (__host__,
-          replica, __replica__, prometheus_replica)
+          or memory_available_bytes) / ((memory_total_bytes - (max without (field)
+          (meminfo_bytes{field="Hugetlb"}) or max without (field) (meminfo_huge_pages{field="Total"}) * max
+          without (field) (meminfo_bytes{field="Hugepagesize"})) > 0 or memory_total_bytes) > 0) or on
+          (instance) min without (__host__, replica, __replica__, prometheus_replica)
           (label_replace(label_join((node_memory_MemAvailable_bytes{job!="ringwatch"} +
           clamp_min((node_zfs_arc_size{job!="ringwatch"} < node_memory_MemTotal_bytes{job!="ringwatch"}) -
           node_zfs_arc_c_min{job!="ringwatch"}, 0) or node_memory_MemAvailable_bytes{job!="ringwatch"}) /
-          (node_memory_MemTotal_bytes{job!="ringwatch"} > 0), "__host__", "\n", "host_name", "instance",
+          ((node_memory_MemTotal_bytes{job!="ringwatch"} - (node_memory_Hugetlb_bytes{job!="ringwatch"} or
+          node_memory_HugePages_Total{job!="ringwatch"} * node_memory_Hugepagesize_bytes{job!="ringwatch"}) >
+          0 or node_memory_MemTotal_bytes{job!="ringwatch"}) > 0), "__host__", "\n", "host_name", "instance",
           "host"), "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))) < 0.1
         for: 5m
+        keep_firing_for: 3m
         labels:
           severity: warning
         annotations:
@@ -125,6 +135,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) systemd_units{job="ringwatch"})
         for: 30s
+        keep_firing_for: 3m
         labels:
           severity: warning
         annotations:
@@ -132,19 +143,88 @@ groups:
           description: '`systemctl status UNIT` and `journalctl -u UNIT` show the cause. Restart the unit, or dismiss
             the failure with `systemctl reset-failed UNIT`.'
       - alert: HostServiceRestarting
-        expr: (round(increase(systemd_service_restart_total{job="ringwatch"}[5m])) >= 3) or (max without (__host__,
+        expr: (round(increase(systemd_service_restart_total{job="ringwatch"}[10m])) >= 3 and
+          increase(systemd_service_restart_total{job="ringwatch"}[5m]) > 0) or (max without (__host__,
           replica, __replica__, prometheus_replica)
-          (label_replace(label_join(round(increase(node_systemd_service_restart_total{job!="ringwatch"}[5m]))
-          >= 3, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          (label_replace(label_join(round(increase(node_systemd_service_restart_total{job!="ringwatch"}[10m]))
+          >= 3 and increase(node_systemd_service_restart_total{job!="ringwatch"}[5m]) > 0, "__host__", "\n",
+          "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) systemd_units{job="ringwatch"})
-        keep_firing_for: 1m
+        keep_firing_for: 3m
         labels:
           severity: warning
         annotations:
           summary: Service {{ $labels.name }} on {{ $labels.instance }} has restarted {{ $value | printf "%.0f" }} times
-            in 5 minutes
+            in 10 minutes
           description: The service keeps exiting, and systemd restarts it. `journalctl -u UNIT` shows the cause.
+      - alert: HostProcessOomKilled
+        expr: (max without (field) (increase(vmstat_total{field="oom_kill", job="ringwatch"}[5m]) > 0)) or (max
+          without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(increase(node_vmstat_oom_kill{job!="ringwatch"}[5m]) > 0, "__host__",
+          "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) vmstat_total{field="oom_kill", job="ringwatch"})
+        keep_firing_for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} has killed {{ $value | printf "%.0f" }} process(es) for lack of memory in
+            5 minutes
+          description: The machine, a service or a container ran out of memory. `journalctl -k` names the killed
+            process. Reduce its use, or raise its limit.
+      - alert: HostMemoryCorrupted
+        expr: (max without (field) (meminfo_bytes{field="HardwareCorrupted", job="ringwatch"} > 0)) or (max without
+          (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_memory_HardwareCorrupted_bytes{job!="ringwatch"} > 0, "__host__",
+          "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) meminfo_bytes{field="HardwareCorrupted", job="ringwatch"})
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.instance }} has {{ $value | humanize1024 }}B of corrupt memory
+          description: The kernel has retired pages after hardware errors. `dmesg` has them. Replace the module.
+      - alert: HostClockUnsynchronised
+        expr: (timex_sync_status{job="ringwatch"} == 0) or (max without (__host__, replica, __replica__,
+          prometheus_replica) (label_replace(label_join(node_timex_sync_status{job!="ringwatch"} == 0,
+          "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) timex_sync_status{job="ringwatch"})
+        for: 10m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: The clock of {{ $labels.instance }} is not synchronised
+          description: The clock drifts, which misdates samples and logs, and can invalidate certificates. Check the
+            time service and its servers with `timedatectl` or `chronyc tracking`.
+      - alert: HostClockOffsetHigh
+        expr: (abs(timex_offset_seconds{job="ringwatch"}) > 0.1) or (max without (__host__, replica, __replica__,
+          prometheus_replica) (label_replace(label_join(abs(node_timex_offset_seconds{job!="ringwatch"}) >
+          0.1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
+          (instance) timex_offset_seconds{job="ringwatch"})
+        for: 10m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: The clock of {{ $labels.instance }} differs from its time source by {{ $value | humanizeDuration }}
+          description: The time service does not correct the clock. Check its servers and the latency to them.
+      - alert: HostTextFileUnreadable
+        expr: max without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_textfile_scrape_error{job!="ringwatch"} == 1, "__host__", "\n",
+          "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))
+        for: 5m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Node exporter on {{ $labels.instance }} cannot read a text file
+          description: Rules about the file's metrics cannot fire. The exporter's log names the file and the line.
       - alert: HostRaidDegraded
         expr: (md_disks_required{job="ringwatch"} - ignoring (state) md_disks{state="active", job="ringwatch"} > 0) or
           (max without (__host__, replica, __replica__, prometheus_replica)
@@ -154,6 +234,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) md_disks_required{job="ringwatch"})
         for: 1m
+        keep_firing_for: 3m
         labels:
           severity: warning
         annotations:
@@ -169,74 +250,31 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) md_disks_required{job="ringwatch"})
         for: 1m
+        keep_firing_for: 3m
         labels:
           severity: warning
         annotations:
           summary: RAID array {{ $labels.device }} on {{ $labels.instance }} has {{ $value | printf "%.0f" }} failed
             disk(s)
           description: '`mdadm --detail` names the disk. Remove it from the array, and add a replacement.'
-      - alert: HostProcessOomKilled
-        expr: (max without (field) (increase(vmstat_total{field="oom_kill", job="ringwatch"}[5m]) > 0)) or (max
-          without (__host__, replica, __replica__, prometheus_replica)
-          (label_replace(label_join(increase(node_vmstat_oom_kill{job!="ringwatch"}[5m]) > 0, "__host__",
-          "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+      - alert: HostRaidBroken
+        expr: (md_broken{job="ringwatch"} > 0) or (max without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join((1 + (max without (state) (node_md_state{state!="inactive",
+          job!="ringwatch"}) == 0) unless node_md_blocks_synced{job!="ringwatch"} <
+          node_md_blocks{job!="ringwatch"} unless (node_md_blocks{job!="ringwatch"} < 2000000 * max without
+          (state) (node_md_disks{state="spare", job!="ringwatch"}) and max without (state)
+          (node_md_state{state="inactive", job!="ringwatch"}) == 1)), "__host__", "\n", "host_name",
+          "instance", "host"), "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
-          (instance) vmstat_total{field="oom_kill", job="ringwatch"})
+          (instance) md_broken{job="ringwatch"})
+        for: 1m
+        keep_firing_for: 3m
         labels:
-          severity: warning
+          severity: critical
         annotations:
-          summary: Host {{ $labels.instance }} has killed {{ $value | printf "%.0f" }} process(es) for lack of memory in
-            5 minutes
-          description: The machine, a service or a container ran out of memory. `journalctl -k` names the killed
-            process. Reduce its use, or raise its limit.
-      - alert: HostMemoryCorrupted
-        expr: (max without (field) (meminfo_bytes{field="HardwareCorrupted", job="ringwatch"} > 0)) or (max without
-          (__host__, replica, __replica__, prometheus_replica)
-          (label_replace(label_join(node_memory_HardwareCorrupted_bytes{job!="ringwatch"} > 0, "__host__",
-          "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
-          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
-          (instance) meminfo_bytes{field="HardwareCorrupted", job="ringwatch"})
-        labels:
-          severity: warning
-        annotations:
-          summary: Host {{ $labels.instance }} has {{ $value | humanize1024 }}B of corrupt memory
-          description: The kernel has retired pages after hardware errors. `dmesg` has them. Replace the module.
-      - alert: HostClockUnsynchronised
-        expr: (timex_sync_status{job="ringwatch"} == 0) or (max without (__host__, replica, __replica__,
-          prometheus_replica) (label_replace(label_join(node_timex_sync_status{job!="ringwatch"} == 0,
-          "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
-          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
-          (instance) timex_sync_status{job="ringwatch"})
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: The clock of {{ $labels.instance }} is not synchronised
-          description: The clock drifts, which misdates samples and logs, and can invalidate certificates. Check the
-            time service and its servers with `timedatectl` or `chronyc tracking`.
-      - alert: HostClockOffsetHigh
-        expr: (abs(timex_offset_seconds{job="ringwatch"}) > 0.1) or (max without (__host__, replica, __replica__,
-          prometheus_replica) (label_replace(label_join(abs(node_timex_offset_seconds{job!="ringwatch"}) >
-          0.1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
-          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
-          (instance) timex_offset_seconds{job="ringwatch"})
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: The clock of {{ $labels.instance }} differs from its time source by {{ $value | humanizeDuration }}
-          description: The time service does not correct the clock. Check its servers and the latency to them.
-      - alert: HostTextFileUnreadable
-        expr: max without (__host__, replica, __replica__, prometheus_replica)
-          (label_replace(label_join(node_textfile_scrape_error{job!="ringwatch"} == 1, "__host__", "\n",
-          "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
-          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: Node exporter on {{ $labels.instance }} cannot read a text file
-          description: Rules about the file's metrics cannot fire. The exporter's log names the file and the line.
+          summary: RAID array {{ $labels.device }} on {{ $labels.instance }} does not work
+          description: The array has lost too many disks, or was not started. Read /proc/mdstat and `mdadm --examine` of
+            its disks. Reassemble it, or restore it from a backup. Remove an unused array with `mdadm --stop`.
       - alert: HostFilesystemBecameReadOnly
         expr: (max without (device_error) (filesystem_readonly{job="ringwatch"} == 1 and ignoring (device_error)
           min_over_time(filesystem_readonly{job="ringwatch"}[10m]) == 0)) or (max without (__host__, replica,
@@ -248,6 +286,7 @@ groups:
           == 0), "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) filesystem_device_error{job="ringwatch"})
+        keep_firing_for: 3m
         labels:
           severity: warning
         annotations:
@@ -266,6 +305,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) filesystem_device_error{job="ringwatch"})
         for: 1m
+        keep_firing_for: 3m
         labels:
           severity: warning
         annotations:
@@ -273,18 +313,18 @@ groups:
           description: Programs that use it may fail or hang, and its space is unknown. Read `dmesg`, and check the disk
             and the permissions of the mount point. Repair or unmount the file system.
       - alert: HostLinkFlapping
-        expr: (changes(network_up{job="ringwatch"}[5m]) >= 4) or (max without (__host__, replica, __replica__,
+        expr: (changes(network_up{job="ringwatch"}[10m]) >= 4) or (max without (__host__, replica, __replica__,
           prometheus_replica) (label_replace(label_join(changes(node_network_up{job!="ringwatch",
-          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[5m])
+          device!~"lo|lo0|(bond|team|br|virbr|vmbr|vlan|vxlan|tun|tap|wg|tailscale|ifb|dummy|vnet|fwbr|fwln|fwpr).*|(veth|docker|podman|lxc|lxdbr|cali|cbr|cilium|cni|flannel|kube-|nodelocaldns|azv|gke).*|eni[0-9a-f]{11}|.+[.][0-9]+"}[10m])
           >= 4, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) network_up{job="ringwatch"})
-        keep_firing_for: 1m
+        keep_firing_for: 3m
         labels:
           severity: warning
         annotations:
           summary: Interface {{ $labels.device }} of {{ $labels.instance }} has gone down or up {{ $value | printf
-            "%.0f" }} times in 5 minutes
+            "%.0f" }} times in 10 minutes
           description: Connections are interrupted. Check the cable, the port of the switch, and `dmesg`.
       - alert: HostBondDegraded
         expr: max without (__host__, replica, __replica__, prometheus_replica)
@@ -293,6 +333,7 @@ groups:
           "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))
         for: 2m
+        keep_firing_for: 3m
         labels:
           severity: warning
         annotations:
@@ -315,7 +356,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) load1{job="ringwatch"})
         for: 15m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -330,7 +371,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) load1{job="ringwatch"})
         for: 15m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -346,7 +387,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) load1{job="ringwatch"})
         for: 15m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -355,6 +396,7 @@ groups:
       - alert: HostMemoryLimitNear
         expr: memory_limit_used_bytes{job="ringwatch"} / (memory_limit_bytes{job="ringwatch"} > 0) > 0.9
         for: 5m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -362,16 +404,27 @@ groups:
           description: The kernel kills a process at the limit of the guest's cgroup, however much memory the physical
             machine has. Reduce the load or raise the limit.
       - alert: HostSwapNearlyFull
-        expr: (1 - swap_free_bytes{job="ringwatch"} / (swap_total_bytes{job="ringwatch"} > 0) > 0.9 and
-          memory_available_bytes{job="ringwatch"} / memory_total_bytes{job="ringwatch"} < 0.25) or (max
-          without (__host__, replica, __replica__, prometheus_replica) (label_replace(label_join(1 -
+        expr: ((1 - swap_free_bytes{job="ringwatch"} / (swap_total_bytes{job="ringwatch"} > 0) > 0.9) or (max without
+          (__host__, replica, __replica__, prometheus_replica) (label_replace(label_join(1 -
           node_memory_SwapFree_bytes{job!="ringwatch"} / (node_memory_SwapTotal_bytes{job!="ringwatch"} > 0) >
-          0.9 and node_memory_MemAvailable_bytes{job!="ringwatch"} /
-          node_memory_MemTotal_bytes{job!="ringwatch"} < 0.25, "__host__", "\n", "host_name", "instance",
-          "host"), "instance", "$1$2$3", "__host__",
+          0.9, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
-          (instance) swap_total_bytes{job="ringwatch"})
+          (instance) swap_total_bytes{job="ringwatch"})) and on (job, instance, host_name)
+          (((memory_available_bytes + clamp_min((zfs_arc_size_bytes < memory_total_bytes) - zfs_arc_min_bytes,
+          0) or memory_available_bytes) / ((memory_total_bytes - (max without (field)
+          (meminfo_bytes{field="Hugetlb"}) or max without (field) (meminfo_huge_pages{field="Total"}) * max
+          without (field) (meminfo_bytes{field="Hugepagesize"})) > 0 or memory_total_bytes) > 0) or on
+          (instance) min without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join((node_memory_MemAvailable_bytes{job!="ringwatch"} +
+          clamp_min((node_zfs_arc_size{job!="ringwatch"} < node_memory_MemTotal_bytes{job!="ringwatch"}) -
+          node_zfs_arc_c_min{job!="ringwatch"}, 0) or node_memory_MemAvailable_bytes{job!="ringwatch"}) /
+          ((node_memory_MemTotal_bytes{job!="ringwatch"} - (node_memory_Hugetlb_bytes{job!="ringwatch"} or
+          node_memory_HugePages_Total{job!="ringwatch"} * node_memory_Hugepagesize_bytes{job!="ringwatch"}) >
+          0 or node_memory_MemTotal_bytes{job!="ringwatch"}) > 0), "__host__", "\n", "host_name", "instance",
+          "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))) < 0.25)
         for: 5m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -386,7 +439,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) vmstat_total{field="pgmajfault", job="ringwatch"})
         for: 10m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -401,7 +454,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) pressure_stall_seconds_total{resource="memory", kind="full", job="ringwatch"})
         for: 5m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -415,7 +468,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) pressure_stall_seconds_total{resource="io", kind="full", job="ringwatch"})
         for: 15m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -433,7 +486,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) disk_io_weighted_seconds_total{job="ringwatch"})
         for: 15m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -449,6 +502,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) open_files{job="ringwatch"})
         for: 5m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -469,6 +523,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) filesystem_inodes{job="ringwatch"})
         for: 2m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -524,7 +579,7 @@ groups:
           "__host__", "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))
           unless on (instance) network_receive_errors_total{job="ringwatch"})
         for: 10m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -549,7 +604,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) network_receive_drops_total{job="ringwatch"})
         for: 10m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -574,7 +629,7 @@ groups:
           "__host__", "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))
           unless on (instance) network_receive_bytes_total{job="ringwatch"})
         for: 15m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -590,6 +645,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) conntrack_entries{job="ringwatch"})
         for: 2m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -604,7 +660,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) netstat_total{field="TcpExt_ListenOverflows", job="ringwatch"})
         for: 5m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -620,7 +676,7 @@ groups:
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*")) unless on
           (instance) netstat_total{field="Udp_RcvbufErrors", job="ringwatch"})
         for: 5m
-        keep_firing_for: 3m
+        keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
@@ -746,6 +802,7 @@ groups:
       - alert: CheckFailing
         expr: probe_success == 0
         for: 1m
+        keep_firing_for: 2m
         labels:
           severity: warning
         annotations:
@@ -759,6 +816,7 @@ groups:
         expr: ((probe_ssl_earliest_cert_expiry - time()) / 86400 or ignoring (severity) (0 * max without (alertname,
           alertstate, severity) (ALERTS{alertname="CheckCertificateExpiring", alertstate="firing"}) and
           ignoring (severity) probe_success == 0)) < 14
+        keep_firing_for: 2m
         labels:
           severity: warning
         annotations:

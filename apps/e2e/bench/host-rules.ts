@@ -2,7 +2,7 @@
  * The evaluation time of the built-in rules about hosts, for a fleet whose agents report every second.
  *
  * 1. One broker receives ten minutes of reports, and then one every second.
- * 2. A host has the series that the agent's collector reads from a recorded machine with five file systems,
+ * 2. A host has the series that the agent's collector reads from a recorded machine with six file systems,
  *    extended to eight cores and 15 programs. Its counters grow steadily.
  * 3. One host in ten has all the faults that steady values can show, and one in a hundred falls silent.
  * 4. A rule's figure is the median of its evaluations after the first minute. It includes the queries of
@@ -22,7 +22,8 @@ import { IngestStream } from '@ringwatch/broker-client';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { listRules } from '../src/alerts/alert-history.ts';
-import { KernelFiles, type Condition } from '../src/alerts/machines/kernel-files.ts';
+import { stateAt, type Shape } from '../src/alerts/machines/failure-shapes.ts';
+import { KernelFiles } from '../src/alerts/machines/kernel-files.ts';
 import { openAgent, type Reading } from '../src/alerts/machines/machine-readers.ts';
 import { hostIdOf } from '../src/fleet/host-models.ts';
 import { cpuSecondsOf } from '../src/process-usage.ts';
@@ -68,9 +69,9 @@ function extend(reading: Reading): Reading {
 }
 
 /** Returns the values of a report by its second, from two readings of the machine. */
-async function record(condition: Condition): Promise<(second: number) => Pick<Report, 'schema' | 'values'>> {
-  const files = new KernelFiles(join(folder, condition));
-  files.condition = condition;
+async function record(shape: Shape): Promise<(second: number) => Pick<Report, 'schema' | 'values'>> {
+  const files = new KernelFiles(join(folder, shape));
+  files.state = stateAt(shape, 0);
   const agent = openAgent(files);
   const read = async (): Promise<Reading> => {
     files.advance(240);
@@ -88,8 +89,8 @@ async function record(condition: Condition): Promise<(second: number) => Pick<Re
   return (second) => ({ schema, values: packValues(schema.keys.map((key) => valueOf(key, second))) });
 }
 
-const busy = await record('busy');
-const broken = await record('broken');
+const busy = await record('lookalike');
+const broken = await record('steady');
 const start = (app: string, ...args: string[]): Promise<ChildApp> =>
   ChildApp.start({ main: appMain(app), args: ['--http-port=0', `--data-dir=${join(folder, app)}`, ...args] });
 const broker = await start('broker', ...BROKER_FLAGS);

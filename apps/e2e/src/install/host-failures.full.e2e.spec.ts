@@ -10,7 +10,7 @@ import { CAN_BUILD_MACHINES, Machines, type Machine } from './namespace-machines
 
 /** A new series can take a minute to appear. */
 const SOON = { timeout: 180_000, interval: 3_000 };
-/** `HostServiceRestarting` counts the restarts of five minutes. */
+/** An alert keeps firing for three minutes, and `HostServiceRestarting` for five more. */
 const AFTER_RESTART_WINDOW = { timeout: 480_000, interval: 10_000 };
 const RINGWATCH = `node ${quoteShell(appMain('cli'))}`;
 /** As in a container, the agent finds the machine's `/run` only below the host root. */
@@ -133,7 +133,7 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces', { timeout: 900
     await expect.poll(() => listFiring('HostServiceRestarting'), SOON).toContain('looping.service');
 
     await joined.asRoot('systemctl stop looping; systemctl reset-failed');
-    await expect.poll(() => listFiring('HostServiceFailed'), SOON).not.toContain('.service');
+    await expect.poll(() => listFiring('HostServiceFailed'), AFTER_RESTART_WINDOW).not.toContain('.service');
     await expect
       .poll(() => listFiring('HostServiceRestarting'), AFTER_RESTART_WINDOW)
       .not.toContain('.service');

@@ -92,7 +92,7 @@ describe.runIf(CAN_MOUNT)('the built-in alerts of a host', () => {
     system.writeReceivers([{ name: 'slack', type: 'slack', group_wait: '0s', group_interval: '0s' }]);
     await system.start('--rule-interval-ms=2000');
     for (const key of ['HostDiskNearlyFull', 'HostInodesNearlyExhausted']) {
-      const edited = { ...editableDocument(key, undefined), forMs: 1_000 };
+      const edited = { ...editableDocument(key, undefined), forMs: 1_000, keepFiringForMs: 0 };
       await configure(system.configSync, `alert-rules/${key}`, edited);
     }
     await startAgent();

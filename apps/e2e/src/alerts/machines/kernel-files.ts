@@ -1,140 +1,148 @@
 /** The files in `/proc` and `/sys` of a machine with two cores, in the formats of Linux 6. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { HEALTHY, type MachineState } from './machine-state.ts';
 
 const GIB_KIB = 1_024 ** 2;
-/** The speed of the link is 1,000 Mbit/s. */
+/** The speed of each link is 1,000 Mbit/s. */
 const LINK_BYTES = 125e6;
 
-/** A busy machine stays just short of each alert. A broken machine has every fault. */
-export type Condition = 'busy' | 'broken';
+/** Returns the increase of each counter per second. */
+function listRates(state: MachineState) {
+  return {
+    userTicks: 100 * Math.max(0, state.cpuBusy - state.cpuStolen),
+    idleTicks: 100 * (1 - state.cpuBusy),
+    stealTicks: 100 * state.cpuStolen,
+    oomKills: state.oomKillsPerMinute / 60,
+    majorFaults: state.majorFaults,
+    memoryStallMicros: 1e6 * state.memoryStalled,
+    ioStallMicros: 1e6 * state.ioStalled,
+    diskBusyMs: 1_000,
+    diskQueueMs: 1_000 * state.diskQueue,
+    bytes: LINK_BYTES * state.linkUsed,
+    packets: 10_000 * (1 - state.dropped),
+    drops: 10_000 * state.dropped,
+    otherPackets: state.otherPackets * (1 - state.errors),
+    errors: state.otherPackets * state.errors,
+    listenOverflows: state.listenOverflows,
+    udpErrors: state.udpErrors,
+    restarts: state.restartsPerMinute / 60,
+  };
+}
 
-/** The increase of each counter per second, for a busy and for a broken machine. */
-const RATES = {
-  userTicks: [70, 65],
-  idleTicks: [5, 3],
-  iowaitTicks: [10, 2],
-  stealTicks: [15, 30],
-  oomKills: [0, 1 / 30],
-  majorFaults: [400, 900],
-  memoryStallMicros: [80_000, 300_000],
-  ioStallMicros: [400_000, 700_000],
-  diskBusyMs: [1_000, 1_000],
-  diskQueueMs: [8_000, 32_000],
-  bytes: [0.8 * LINK_BYTES, 0.95 * LINK_BYTES],
-  packets: [10_000, 9_500],
-  errors: [50, 500],
-  drops: [100, 500],
-  listenOverflows: [0.5, 20],
-  udpErrors: [5, 200],
-  /** One restart in four minutes, or four in a minute. */
-  restarts: [1 / 240, 1 / 15],
-  newInodes: [0, 10],
-} as const;
-
-export type Counters = Record<keyof typeof RATES, number>;
+export type Counters = ReturnType<typeof listRates>;
 
 export class KernelFiles {
   readonly root: string;
-  condition: Condition = 'busy';
+  state: MachineState = HEALTHY;
   #seconds = 0;
   readonly #counters = new Map<string, number>();
+  readonly #texts = new Map<string, string>();
 
   constructor(root: string) {
     this.root = root;
   }
 
-  get isBroken(): boolean {
-    return this.condition === 'broken';
-  }
-
   get counters(): Counters {
-    const entries = Object.keys(RATES).map((name) => [name, Math.floor(this.#counters.get(name) ?? 0)]);
+    const entries = [...this.#counters].map(([name, value]) => [name, Math.floor(value + 1e-6)]);
     return Object.fromEntries(entries) as Counters;
   }
 
-  /** Lets time pass, and writes the files. */
+  /** Lets time pass, and writes the files. No counter starts at zero. */
   advance(seconds: number): void {
     this.#seconds += seconds;
-    for (const [name, rates] of Object.entries(RATES))
-      this.#counters.set(name, (this.#counters.get(name) ?? 0) + seconds * rates[this.isBroken ? 1 : 0]);
+    for (const [name, rate] of Object.entries(listRates(this.state)))
+      this.#counters.set(name, (this.#counters.get(name) ?? 3) + seconds * rate);
     this.write({ ...this.#cpuAndMemory(), ...this.#storage(), ...this.#network(seconds) });
   }
 
   write(files: Readonly<Record<string, string>>): void {
     for (const [path, text] of Object.entries(files)) {
-      mkdirSync(dirname(join(this.root, path)), { recursive: true });
+      if (this.#texts.get(path) === text) continue;
+      if (!this.#texts.has(path)) mkdirSync(dirname(join(this.root, path)), { recursive: true });
       writeFileSync(join(this.root, path), `${text}\n`);
+      this.#texts.set(path, text);
     }
   }
 
-  #choose<T>(busy: T, broken: T): T {
-    return this.isBroken ? broken : busy;
-  }
-
   #cpuAndMemory(): Record<string, string> {
-    const { userTicks, idleTicks, iowaitTicks, stealTicks, oomKills, majorFaults, ...stalls } = this.counters;
-    const ticks = `${userTicks} 0 0 ${idleTicks} ${iowaitTicks} 0 0 ${stealTicks} 0 0`;
+    const { state } = this;
+    const { userTicks, idleTicks, stealTicks, oomKills, majorFaults, ...stalls } = this.counters;
+    const ticks = `${userTicks} 0 0 ${idleTicks} 0 0 0 ${stealTicks} 0 0`;
+    const hugePages = Math.round(state.hugePagesGib * 512);
     const memoryKib = {
-      MemTotal: 16 * GIB_KIB,
-      MemFree: GIB_KIB,
-      MemAvailable: this.#choose(5, 2) * GIB_KIB,
+      MemTotal: state.memoryGib * GIB_KIB,
+      MemFree: 0,
+      MemAvailable: state.availableGib * GIB_KIB,
       SwapTotal: 4 * GIB_KIB,
-      SwapFree: 0.0625 * GIB_KIB,
-      HardwareCorrupted: this.#choose(0, 8),
+      SwapFree: 4 * GIB_KIB * state.swapFree,
+      HardwareCorrupted: state.corruptKib,
+      Hugepagesize: 2_048,
+      Hugetlb: 2_048 * hugePages,
     };
-    const load = this.#choose('5.50', '9.00');
+    const load = state.load.toFixed(2);
+    const anonymousBytes = Math.round(1e9 * state.limitUsed);
     return {
       'proc/stat': `cpu  ${ticks}\ncpu0 ${ticks}\ncpu1 ${ticks}\nctxt 1\nbtime 1700000000\nprocesses 1`,
       'proc/loadavg': `${load} ${load} ${load} 3/400 1234`,
       'proc/uptime': `${this.#seconds}.00 0.00`,
-      'proc/meminfo': Object.entries(memoryKib)
-        .map(([name, kib]) => `${name}:   ${kib} kB`)
-        .join('\n'),
+      'proc/meminfo': [
+        ...Object.entries(memoryKib).map(([name, kib]) => `${name}:   ${Math.round(kib)} kB`),
+        `HugePages_Total:   ${hugePages}`,
+      ].join('\n'),
+      'proc/spl/kstat/zfs/arcstats': [
+        '9 1 0x01 2 96 1 2',
+        'name                            type data',
+        'c_min                           4    0',
+        `size                            4    ${state.arcGib * 2 ** 30}`,
+      ].join('\n'),
       'proc/vmstat': `pgmajfault ${majorFaults}\noom_kill ${oomKills}`,
       'proc/pressure/cpu': pressure(0),
       'proc/pressure/memory': pressure(stalls.memoryStallMicros),
       'proc/pressure/io': pressure(stalls.ioStallMicros),
-      'proc/sys/fs/file-nr': `${this.#choose(7_500, 9_000)}\t0\t10000`,
+      'proc/sys/fs/file-nr': `${Math.round(10_000 * state.openFiles)}\t0\t10000`,
       'sys/devices/system/cpu/cpu0/online': '1',
       'sys/fs/cgroup/memory.max': '1000000000',
-      'sys/fs/cgroup/memory.current': '990000000',
-      'sys/fs/cgroup/memory.stat': `inactive_file ${this.#choose(400_000_000, 20_000_000)}`,
+      'sys/fs/cgroup/memory.current': '1000000000',
+      'sys/fs/cgroup/memory.stat': `anon ${anonymousBytes}\nactive_file ${1e9 - anonymousBytes}`,
     };
   }
 
   #storage(): Record<string, string> {
+    const { parity, stripe, moreArrays, remountedOptions, failingMount } = this.state;
     const { diskBusyMs, diskQueueMs } = this.counters;
-    const statistics = `1 0 8 1 1 0 8 1 0 ${diskBusyMs} ${diskQueueMs} 0 0 0 0 0 0`;
+    const statistics = `1 0 8 1 1 0 8 1 4 ${diskBusyMs} ${diskQueueMs} 0 0 0 0 0 0`;
+    const arrays = [`md0 : ${parity}`, `md1 : ${stripe}`, ...moreArrays];
     return {
       'proc/diskstats': `   8       0 sda ${statistics}\n   8       1 sda1 ${statistics}`,
       'proc/mdstat': [
-        'Personalities : [raid1]',
-        `md0 : active raid1 sdc1[1]${this.#choose('', '(F)')} sdb1[0]`,
-        `      1046528 blocks super 1.2 ${this.#choose('[2/2] [UU]', '[2/1] [U_]')}`,
-        '',
+        'Personalities : [raid0] [raid1] [raid6] [raid5] [raid4]',
+        ...arrays.map((text) => `${text.replaceAll('\n', '\n      ')}\n      `),
         'unused devices: <none>',
       ].join('\n'),
       'proc/1/mounts': [
         '/dev/sda1 /data ext4 rw,relatime 0 0',
-        `/dev/sda2 /remounted ext4 ${this.#choose('rw', 'ro')},relatime,errors=remount-ro 0 0`,
-        '/dev/sda3 /failing xfs rw,relatime 0 0',
+        `/dev/sda2 /remounted ext4 ${remountedOptions},errors=remount-ro 0 0`,
+        `/dev/sda3 /failing ext4 rw,relatime${failingMount === 'shutdown' ? ',shutdown' : ''} 0 0`,
         '/dev/sda4 /archive ext4 ro,relatime 0 0',
         '/dev/sda5 /private ext4 rw,relatime 0 0',
+        '/dev/sda6 /growing xfs rw,relatime 0 0',
       ].join('\n'),
     };
   }
 
   #network(stepSeconds: number): Record<string, string> {
-    const { bytes, packets, errors, drops, listenOverflows, udpErrors } = this.counters;
-    const traffic = `${bytes} ${packets} ${errors} ${drops} 0 0 0 0 ${packets} ${packets} 0 0 0 0 0 0`;
-    const isDown = this.isBroken && (this.#seconds / stepSeconds) % 2 === 0;
+    const { isLinkUp, bondLinks, conntrack } = this.state;
+    const { bytes, packets, drops, otherPackets, errors, listenOverflows, udpErrors } = this.counters;
+    const sent = '1 1 0 0 0 0 0 0';
     const devices = [
       'Inter-|   Receive                                                |  Transmit',
       ' face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo ' +
         'colls carrier compressed',
-      `  eth0: ${traffic}`,
-      ` veth1: ${traffic}`,
+      `  eth0: ${bytes} ${packets} 0 ${drops} 0 0 0 0 ${sent}`,
+      `  eth1: ${otherPackets} ${otherPackets} ${errors} 0 0 0 0 0 ${sent}`,
+      // The interface of a container always seems to be in trouble.
+      ` veth1: ${bytes} 1 ${packets} ${packets} 0 0 0 0 ${sent}`,
     ];
     const protocols = {
       dev: devices.join('\n'),
@@ -148,18 +156,24 @@ export class KernelFiles {
     ]);
     return {
       ...Object.fromEntries(copies),
-      'proc/sys/net/netfilter/nf_conntrack_count': this.#choose('750', '950'),
+      'proc/sys/net/netfilter/nf_conntrack_count': String(Math.round(1_000 * conntrack)),
       'proc/sys/net/netfilter/nf_conntrack_max': '1000',
       'sys/class/net/eth0/device/vendor': '0x8086',
-      'sys/class/net/eth0/operstate': isDown ? 'down' : 'up',
+      'sys/class/net/eth0/operstate': 'up',
       'sys/class/net/eth0/speed': '1000',
-      'sys/class/net/veth1/operstate': isDown ? 'down' : 'up',
+      'sys/class/net/eth1/device/vendor': '0x8086',
+      'sys/class/net/eth1/operstate': linkState(isLinkUp),
+      'sys/class/net/veth1/operstate': linkState((this.#seconds / stepSeconds) % 2 === 0),
       'sys/class/net/bonding_masters': 'bond0',
-      'sys/class/net/bond0/bonding/slaves': 'eth0 eth1',
-      'sys/class/net/bond0/lower_eth0/bonding_slave/mii_status': 'up',
-      'sys/class/net/bond0/lower_eth1/bonding_slave/mii_status': this.#choose('up', 'down'),
+      'sys/class/net/bond0/bonding/slaves': 'eth2 eth3',
+      'sys/class/net/bond0/lower_eth2/bonding_slave/mii_status': linkState(bondLinks > 0),
+      'sys/class/net/bond0/lower_eth3/bonding_slave/mii_status': linkState(bondLinks > 1),
     };
   }
+}
+
+function linkState(isUp: boolean): string {
+  return isUp ? 'up' : 'down';
 }
 
 function pressure(totalMicros: number): string {

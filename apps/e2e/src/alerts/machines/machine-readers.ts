@@ -19,25 +19,35 @@ export interface MachineReader {
   stop(): Promise<void>;
 }
 
-const INODES = 1_000_000;
+/** The blocks and the inodes of each file system. */
+const UNITS = 1_000_000;
+const BLOCK_BYTES = 4_096;
+const MOUNTS = ['/data', '/growing', '/remounted', '/failing', '/archive', '/private'];
 const COLLECTORS =
   'bonding conntrack cpu diskstats filefd loadavg mdadm meminfo ' +
-  'netclass netdev netstat pressure textfile vmstat';
+  'netclass netdev netstat pressure textfile vmstat zfs';
 
-/** Returns the text of the error of statfs, or the number of free inodes. */
-function statMount({ isBroken, counters }: KernelFiles, mountpoint: string): string | number {
+/** Returns the text of the error of statfs, or the free share of the blocks and of the inodes. */
+function statMount({ state }: KernelFiles, mountpoint: string): string | number {
   if (mountpoint === '/private') return 'permission denied';
-  if (mountpoint === '/failing' && isBroken) return 'input/output error';
-  if (mountpoint === '/archive') return 0;
-  return mountpoint === '/data' && isBroken ? 80_000 - counters.newInodes : 150_000;
+  if (mountpoint === '/failing' && state.failingMount === 'error') return 'input/output error';
+  if (mountpoint === '/remounted' && state.remountedFails) return 'input/output error';
+  return { '/archive': 0, '/data': state.dataFree, '/growing': state.growingFree }[mountpoint] ?? 0.5;
 }
 
-function listUnitsAndClock({ isBroken, counters }: KernelFiles, unitLabels = ''): [string, number][] {
+function listUnitsAndClock({ state, counters }: KernelFiles, unitLabels = ''): [string, number][] {
+  const units = { 'backup.service': state.hasBackupFailed, 'shop.service': state.hasShopFailed };
+  const failed = Object.entries(units).filter(([, hasFailed]) => hasFailed);
+  // Only node exporter lists healthy units.
+  const listed = unitLabels === '' ? failed : Object.entries(units);
   return [
-    ['systemd_units{state="failed"}', Number(isBroken)],
-    [`systemd_unit_state{name="backup.service",state="failed"${unitLabels}}`, Number(isBroken)],
+    ['systemd_units{state="failed"}', failed.length],
+    ...listed.map(([name, hasFailed]): [string, number] => [
+      `systemd_unit_state{name="${name}",state="failed"${unitLabels}}`,
+      Number(hasFailed),
+    ]),
     ['systemd_service_restart_total{name="shop.service"}', counters.restarts],
-    ['timex_sync_status', Number(!isBroken)],
+    ['timex_sync_status', Number(state.isSynchronised)],
   ];
 }
 
@@ -46,16 +56,18 @@ export function openAgent(files: KernelFiles): MachineReader {
   const onThread = async (path: string) => {
     const result = statMount(files, path.slice(files.root.length));
     if (typeof result === 'string') throw new Error(result);
-    return { bsize: 4_096, blocks: 1e6, bfree: 5e5, bavail: 5e5, files: INODES, ffree: result };
+    const free = Math.round(result * UNITS);
+    return { bsize: BLOCK_BYTES, blocks: UNITS, bfree: free, bavail: free, files: UNITS, ffree: free };
   };
   const collector = new HostCollector(silentLogger, files.root, { clock, onThread });
   return {
     async read(elapsedMs) {
       await clock.advance(elapsedMs);
+      const own = new Map(listUnitsAndClock(files));
       // The first call starts the slow sources.
-      await collector.collect();
+      await collector.collect(own);
       while (collector.stuck) await nextTick();
-      return collector.collect(new Map(listUnitsAndClock(files)));
+      return collector.collect(own);
     },
     async stop() {
       await collector.drain();
@@ -80,17 +92,15 @@ export async function openExporter(files: KernelFiles): Promise<MachineReader> {
   );
   return {
     async read() {
-      files.write({ 'texts/jobs.prom': files.isBroken ? 'jobs{' : 'jobs 1' });
+      files.write({ 'texts/jobs.prom': files.state.textFile });
       const lines = (await (await fetch(`${exporter.url}/metrics`)).text()).split('\n');
       const scraped = lines
         .filter((line) => line.startsWith('node_'))
         .map((line): [string, number] => [line.replace(/ \S+$/, ''), Number(line.split(' ').at(-1))]);
       const given: [string, number][] = [
         ...listUnitsAndClock(files, ',type="oneshot"'),
-        ['timex_offset_seconds', files.isBroken ? -0.25 : 0.02],
-        ...['/data', '/remounted', '/failing', '/archive', '/private'].flatMap((path) =>
-          listMount(files, path),
-        ),
+        ['timex_offset_seconds', files.state.clockOffset],
+        ...MOUNTS.flatMap((path) => listMount(files, path)),
       ];
       return new Map([
         ...scraped,
@@ -106,11 +116,18 @@ function listMount(files: KernelFiles, mountpoint: string): [string, number][] {
   const result = statMount(files, mountpoint);
   const error = typeof result === 'string' ? result : '';
   const labels = `{device="/dev/sda",device_error="${error}",fstype="ext4",mountpoint="${mountpoint}"}`;
-  const isReadOnly = mountpoint === '/archive' || (mountpoint === '/remounted' && files.isBroken);
+  const isReadOnly =
+    mountpoint === '/archive' || (mountpoint === '/remounted' && files.state.remountedOptions === 'ro');
+  const free = typeof result === 'number' ? Math.round(result * UNITS) : undefined;
   const values = {
     device_error: Number(error !== ''),
     readonly: Number(isReadOnly),
-    ...(typeof result === 'number' && { size_bytes: 4e9, files: INODES, files_free: result }),
+    ...(free !== undefined && {
+      size_bytes: UNITS * BLOCK_BYTES,
+      avail_bytes: free * BLOCK_BYTES,
+      files: UNITS,
+      files_free: free,
+    }),
   };
   return Object.entries(values).map(([name, value]) => [`filesystem_${name}${labels}`, value]);
 }

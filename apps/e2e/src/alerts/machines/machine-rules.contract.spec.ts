@@ -1,138 +1,183 @@
-/** The rules about a machine's failures and limits, on what the agent and node exporter read of it. */
+/** Each built-in rule about hosts and checks in five shapes of failure, from the agent and node exporter. */
 // @module-tag node-exporter
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { BUILT_IN_RULES, compileTemplate, stepRule, type Rule } from '@ringwatch/alerting';
-import { evaluate, MemorySource, parse, parseSelector, type Labels } from '@ringwatch/promql';
-import { beforeAll, expect, test } from 'vitest';
-import { KernelFiles } from './kernel-files.ts';
-import { openAgent, openExporter, type Reading } from './machine-readers.ts';
+import {
+  BUILT_IN_RULES,
+  compileTemplate,
+  HostAlerts,
+  hostTraitsOf,
+  readsAlerts,
+  stateOf,
+  stepRule,
+  type Alerts,
+  type Rule,
+  type RuleSample,
+} from '@ringwatch/alerting';
+import { evaluate, MemorySource, parse, type SeriesSource } from '@ringwatch/promql';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { ROWS, type Row, type Shape } from './failure-shapes.ts';
+import { END_MS, FAILURE_MS, recordMachines, recordTargets, REPAIR_MS } from './record-shape.ts';
 
-const MINUTE = 60_000;
-const STEP_MS = 30_000;
-/** Each of the first two periods outlasts the slowest rule. */
-const BROKEN_MS = 40 * MINUTE;
-const REPAIRED_MS = 75 * MINUTE;
-const END_MS = 96 * MINUTE;
+type Alert = NonNullable<ReturnType<Alerts['get']>>;
 
-/** The summary of each rule's alert at the end of the fault, without the host's name. */
-const SUMMARIES: Readonly<Record<string, string>> = {
-  HostServiceFailed: 'Unit backup.service on HOST has failed',
-  HostServiceRestarting: 'Service shop.service on HOST has restarted 20 times in 5 minutes',
-  HostRaidDegraded: 'RAID array md0 on HOST lacks 1 of its disks',
-  HostRaidDiskFailed: 'RAID array md0 on HOST has 1 failed disk(s)',
-  HostProcessOomKilled: 'Host HOST has killed 10 process(es) for lack of memory in 5 minutes',
-  HostMemoryCorrupted: 'Host HOST has 8kiB of corrupt memory',
-  HostClockUnsynchronised: 'The clock of HOST is not synchronised',
-  HostClockOffsetHigh: 'The clock of HOST differs from its time source by 250ms',
-  HostTextFileUnreadable: 'Node exporter on HOST cannot read a text file',
-  HostFilesystemBecameReadOnly: 'File system /remounted on HOST has become read-only',
-  HostFilesystemFailing: 'File system /failing on HOST returns errors or does not respond',
-  HostLinkFlapping: 'Interface eth0 of HOST has gone down or up 9 times in 5 minutes',
-  HostBondDegraded: 'Bond bond0 of HOST lacks 1 of its links',
-  HostCpuSaturated: 'The CPU of HOST is 95% busy',
-  HostCpuStolen: 'The hypervisor withholds 30% of the CPU time of HOST',
-  HostOverloaded: 'Host HOST has a load of 4.5 tasks per core',
-  HostMemoryLimitNear: 'Host HOST uses 97% of its memory limit',
-  HostSwapNearlyFull: 'Host HOST uses 98.44% of its swap space',
-  HostMajorFaultsHigh: 'Host HOST has 900 major page faults per second',
-  HostMemoryStalled: 'All tasks of HOST wait for memory 30% of the time',
-  HostIoStalled: 'All tasks of HOST wait for I/O 70% of the time',
-  HostDiskSaturated: 'Disk sda of HOST is always busy, with 32 requests in its queue',
-  HostOpenFilesNearLimit: 'Host HOST uses 90% of its file handles',
-  HostInodesNearlyExhausted: 'File system /data on HOST has 5.9% of its inodes free',
-  HostInodesExhaustedWithinADay: 'File system /data on HOST will have no free inode in 1h 38m 20s',
-  HostPacketErrorsHigh: 'Interface eth0 of HOST has errors in 5% of its packets',
-  HostPacketDropsHigh: 'Interface eth0 of HOST drops 5% of its packets',
-  HostLinkSaturated: 'Interface eth0 of HOST uses 95% of its bandwidth',
-  HostConntrackNearlyFull: 'The connection tracking table of HOST is 95% full',
-  HostListenQueueOverflowing: 'Host HOST drops 20 TCP connections per second at a full accept queue',
-  HostUdpBufferOverflowing: 'Host HOST drops 200 UDP datagrams per second at a full receive buffer',
-};
-const ONLY_EXPORTER = ['HostClockOffsetHigh', 'HostTextFileUnreadable', 'HostBondDegraded'];
-const ONLY_AGENT = ['HostMemoryLimitNear'];
+/** The other rules are about ringwatch itself. */
+const RULES = BUILT_IN_RULES.filter(
+  ({ name }) => !name.startsWith('Ringwatch') || name === 'RingwatchTargetDown',
+);
 
-const RULES = BUILT_IN_RULES.filter(({ group }) => /^ringwatch-host-(failures|limits)$/.test(group));
-const EXPRESSIONS = RULES.map(({ expression }) => expression).join();
-const source = new MemorySource();
-
-/** Adds the series that the rules read, with a staleness marker where a series ends. */
-function store(readings: readonly Reading[], ...targets: readonly Labels[]): void {
-  for (const key of new Set(readings.flatMap((reading) => [...reading.keys()]))) {
-    if (!EXPRESSIONS.includes(key.replace(/\{.*/, '{'))) continue;
-    const pairs = parseSelector(key).map(({ name, value }) => [name, value] as const);
-    const labels = Object.fromEntries(pairs.filter(([, value]) => value !== ''));
-    const samples = readings.map((reading, step): [number, number | 'stale'] => {
-      const value = reading.get(key) ?? Number.NaN;
-      return [step * STEP_MS, Number.isNaN(value) ? 'stale' : value];
-    });
-    for (const target of targets) source.add({ ...labels, ...target }, samples);
-  }
+/** Returns the result of an expression by evaluation time. */
+async function query(
+  expression: string,
+  source: SeriesSource,
+  time: { startMs: number; endMs: number; stepMs: number },
+): Promise<Map<number, RuleSample[]>> {
+  const { value } = await evaluate(parse(expression), { source, time });
+  const results = new Map<number, RuleSample[]>();
+  for (const { labels, timestamps, values } of 'series' in value ? value.series : [])
+    for (const [i, timeMs] of timestamps.entries())
+      results.set(timeMs, [...(results.get(timeMs) ?? []), { labels, value: values[i] as number }]);
+  return results;
 }
 
-beforeAll(async () => {
-  const files = new KernelFiles(mkdtempSync(join(tmpdir(), 'ringwatch-machine-')));
-  files.advance(STEP_MS / 1_000);
-  const agent = openAgent(files);
-  const exporter = await openExporter(files);
-  const reports: Reading[] = [];
-  const scrapes: Reading[] = [];
-  for (let timeMs = 0; timeMs <= END_MS; timeMs += STEP_MS) {
-    files.condition = timeMs > BROKEN_MS && timeMs <= REPAIRED_MS ? 'broken' : 'busy';
-    files.advance(STEP_MS / 1_000);
-    reports.push(await agent.read(STEP_MS));
-    scrapes.push(await exporter.read(STEP_MS));
-  }
-  await Promise.all([agent.stop(), exporter.stop()]);
-  store(reports, { job: 'ringwatch', instance: 'agent' }, { job: 'ringwatch', instance: 'both' });
-  const replicas = ['a', 'b'].map((replica) => ({ job: 'node', instance: 'exporter:9100', replica }));
-  store(scrapes, ...replicas, { job: 'node', instance: 'both:9100' });
-}, 120_000);
+/** Adds the `ALERTS` series of the previous evaluation. */
+function withAlerts(source: SeriesSource, alerts: Alerts, timeMs: number): SeriesSource {
+  const own = new MemorySource();
+  for (const alert of alerts.values())
+    if (stateOf(alert) !== 'resolved')
+      own.add({ ...alert.labels, __name__: 'ALERTS', alertstate: stateOf(alert) }, [[timeMs, 1]]);
+  return {
+    select: (request, signal) =>
+      (request.matchers.some(({ value }) => value === 'ALERTS') ? own : source).select(request, signal),
+  };
+}
 
-/** Evaluates the rule over the whole time, without the evaluator's holds. */
-async function replay(rule: Rule): Promise<ReturnType<typeof stepRule>[]> {
-  const { expression, intervalMs } = rule;
-  const time = { startMs: 0, endMs: END_MS, stepMs: intervalMs };
-  const { value } = await evaluate(parse(expression), { source, time });
-  const states: ReturnType<typeof stepRule>[] = [];
-  for (let timeMs = 0; timeMs <= END_MS; timeMs += intervalMs) {
-    const samples = ('series' in value ? value.series : []).flatMap(({ labels, timestamps, values }) => {
-      const at = timestamps.indexOf(timeMs);
-      return at < 0 ? [] : [{ labels, value: values[at] as number }];
-    });
-    const before = states.at(-1) ?? new Map();
+/** Returns the alerts after each evaluation, with the rule's traits. The machines stay online. */
+async function replay(rule: Rule, source: SeriesSource): Promise<Alerts[]> {
+  const { expression, intervalMs: stepMs } = rule;
+  const traits = hostTraitsOf(rule) ?? {};
+  const range = { startMs: 0, endMs: END_MS, stepMs };
+  const holds = await Promise.all(
+    (traits.subjectHolds ?? []).map((hold) => query(hold.expression, source, range)),
+  );
+  const whole = readsAlerts(rule) ? undefined : await query(expression, source, range);
+  const templates = new Map(
+    Object.values({ ...rule.labels, ...rule.annotations }).map((text) => [text, compileTemplate(text)]),
+  );
+  const states: Alerts[] = [];
+  for (let timeMs = 0; timeMs <= END_MS; timeMs += stepMs) {
+    const before: Alerts = states.at(-1) ?? new Map();
+    const now = { startMs: timeMs, endMs: timeMs, stepMs };
+    const results = whole ?? (await query(expression, withAlerts(source, before, timeMs), now));
+    const heldSubjects = holds.map((hold) => hold.get(timeMs) ?? []);
+    const hosts = new HostAlerts({ traits, heldSubjects, gaps: [], consumers: new Map(), externalUrl: '' });
+    const isHeld = (id: string): boolean => {
+      const alert = before.get(id) as Alert;
+      return stateOf(alert) === 'firing' && hosts.findHold(alert) !== undefined;
+    };
+    const expand = (text: string, sample: RuleSample): string => templates.get(text)?.(sample) ?? '';
+    const samples = results.get(timeMs) ?? [];
     states.push(
-      stepRule(rule, before, { timeMs, samples, expand: (text, one) => compileTemplate(text)(one) }),
+      stepRule(rule, before, { timeMs, samples, expand, isHeld, pausesPending: hosts.pausesPending }),
     );
   }
   return states;
 }
 
-test('every rule of these groups has a fault, and is a warning', () => {
-  expect(RULES.map(({ name }) => name)).toEqual(Object.keys(SUMMARIES));
-  expect(new Set(RULES.map(({ labels }) => labels['severity']))).toEqual(new Set(['warning']));
+/** Returns the last version of each alert that has fired, in the order of firing. */
+function listFired(states: readonly Alerts[]): Alert[] {
+  const fired = new Map<string, Alert>();
+  for (const [id, alert] of states.flatMap((state) => [...state]))
+    if (alert.firedAtMs !== undefined) fired.set(`${alert.firedAtMs} ${id}`, alert);
+  return [...fired.values()];
+}
+
+const nameTarget = ({ labels }: Alert): string => `${labels['job']} ${labels['instance']}`;
+
+/** A machine with both sources has the alerts of its agent, unless only node exporter has the metric. */
+function listTargets({ only, targets }: Row, shape: Shape): string[] {
+  const source = typeof only === 'object' ? only[shape] : only;
+  const all = targets ?? [
+    'node exporter',
+    'ringwatch agent',
+    only === 'exporter' ? 'node both' : 'ringwatch both',
+  ];
+  return all
+    .filter((target) => source === undefined || target.startsWith('ringwatch') === (source === 'agent'))
+    .sort();
+}
+
+test('every rule has a row', () => {
+  expect(RULES.map(({ name }) => name).sort()).toEqual(Object.keys(ROWS).sort());
 });
 
-test.each(RULES)('$name is quiet on a busy machine, fires once per machine, and resolves', async (rule) => {
-  const states = await replay(rule);
-  const until = (timeMs: number) => states.slice(0, timeMs / rule.intervalMs + 1);
-  const fired = (timeMs: number) => {
-    const alerts = new Map(until(timeMs).flatMap((state) => [...state]));
-    return [...alerts.values()].filter(({ firedAtMs }) => firedAtMs !== undefined);
-  };
-  expect(fired(BROKEN_MS)).toEqual([]);
+test('only the rules about a lost machine, disk or array are critical', () => {
+  const critical = RULES.filter(({ labels }) => labels['severity'] !== 'warning').map(({ name }) => name);
+  expect(critical).toEqual(['HostOffline', 'HostDiskNearlyFull', 'HostRaidBroken']);
+});
 
-  const isOfExporter = ONLY_EXPORTER.includes(rule.name);
-  const expected = [
-    ...(isOfExporter ? ['node both'] : ['ringwatch agent', 'ringwatch both']),
-    ...(ONLY_AGENT.includes(rule.name) ? [] : ['node exporter']),
-  ];
-  const hosts = fired(END_MS).map(({ labels }) => `${labels['job']} ${labels['instance']}`);
-  expect(hosts.toSorted()).toEqual(expected.toSorted());
-  for (const { labels, annotations } of fired(REPAIRED_MS))
-    expect(annotations['summary']).toBe(SUMMARIES[rule.name]?.replace('HOST', labels['instance'] ?? ''));
-  expect(fired(END_MS).filter(({ resolvedAtMs }) => resolvedAtMs === undefined)).toEqual([]);
+/** Records a shape before the tests of a suite. Returns the function that replays a rule on it. */
+function prepareShape(shape: Shape): (rule: Rule) => Promise<Alerts[]> {
+  let machines: SeriesSource;
+  let targets: SeriesSource;
+  beforeAll(async () => {
+    machines = await recordMachines(shape);
+    targets = recordTargets(shape);
+  });
+  return (rule) => replay(rule, ROWS[rule.name]?.targets ? targets : machines);
+}
+
+/** Each target must have one alert, from the failure until the repair. */
+function expectLastingAlerts(row: Row, shape: Shape, states: readonly Alerts[]): void {
+  const byTarget = Map.groupBy(listJudged(row, shape, states), nameTarget);
+  expect([...byTarget.keys()].sort()).toEqual(listTargets(row, shape));
+  const earlyAlertsMax = shape === 'intermittent' || shape === 'slow' ? (row.earlyAlertsMax ?? 0) : 0;
+  for (const alerts of byTarget.values()) {
+    expect(alerts.length).toBeLessThanOrEqual(1 + earlyAlertsMax);
+    expect(alerts[0]?.firedAtMs).toBeGreaterThanOrEqual(FAILURE_MS);
+    expect(alerts.at(-1)?.firedAtMs).toBeLessThan(REPAIR_MS);
+    expect(alerts.at(-1)?.resolvedAtMs).toBeGreaterThanOrEqual(REPAIR_MS);
+  }
+}
+
+/** Omits the alerts about other subjects, and those of a source that cannot see this shape. */
+function listJudged(row: Row, shape: Shape, states: readonly Alerts[]): Alert[] {
+  const expected = listTargets(row, shape);
+  return listFired(states).filter(
+    (alert) =>
+      Object.entries(row.subject ?? {}).every(([name, value]) => alert.labels[name] === value) &&
+      (typeof row.only !== 'object' || expected.includes(nameTarget(alert))),
+  );
+}
+
+describe('a healthy lookalike', () => {
+  const run = prepareShape('lookalike');
+
+  test.each(RULES)('raises no $name', async (rule) => {
+    expect(listFired(await run(rule))).toEqual([]);
+  });
+});
+
+describe('a steady failure', () => {
+  const run = prepareShape('steady');
+
+  test.each(RULES)('raises one $name per machine until the repair, with its summary', async (rule) => {
+    const row = ROWS[rule.name] as Row;
+    const states = await run(rule);
+    expectLastingAlerts(row, 'steady', states);
+    const beforeRepair = states.slice(0, REPAIR_MS / rule.intervalMs);
+    for (const { labels, annotations } of listJudged(row, 'steady', beforeRepair))
+      expect(annotations['summary']).toBe(row.summary.replace('HOST', labels['instance'] ?? ''));
+  });
+});
+
+describe('a failure', { tags: ['full'] }, () => {
+  describe.each(['intermittent', 'slow', 'total'] as const)('that is %s', (shape) => {
+    const run = prepareShape(shape);
+
+    test.each(RULES)('raises one $name per machine until the repair', async (rule) => {
+      expect.hasAssertions();
+      expectLastingAlerts(ROWS[rule.name] as Row, shape, await run(rule));
+    });
+  });
 });
 
 test("the first samples of a new agent's idle CPU raise no pending alert", async () => {

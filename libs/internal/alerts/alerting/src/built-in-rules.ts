@@ -12,7 +12,7 @@
  * 4. An imported rule replaces the built-in rule of the same name. Names therefore start with `Ringwatch`, or
  *    differ from those of published rules. `ringwatch health` lists only the former.
  *
- * Tested by built-in-rules.spec.ts.
+ * Tested by built-in-rules.spec.ts, and by apps/e2e/src/alerts/machines/machine-rules.contract.spec.ts.
  */
 import { AGENTS } from './built-in/agents.ts';
 import { ALERTING } from './built-in/alerting.ts';
@@ -31,6 +31,7 @@ import { HOST_RESOURCES, HOSTS } from './built-in/hosts.ts';
 import { PERFORMANCE } from './built-in/performance.ts';
 import { PROCESSES } from './built-in/processes.ts';
 import { ALIASES, HA_PAIRS } from './built-in/prometheus.ts';
+import { RAID_FAILURES } from './built-in/raid.ts';
 import { SENDERS } from './built-in/senders.ts';
 import { STORAGE } from './built-in/storage.ts';
 import { CHART_URL, type Rule } from './rule.ts';
@@ -52,16 +53,17 @@ export function builtInRulesEvery(intervalMs: number): Rule[] {
 function groupOf(
   group: string,
   definitions: readonly Definition[],
-  { intervalMs = INTERVAL_MS, isolation = 'system' }: Partial<Pick<Rule, 'intervalMs' | 'isolation'>> = {},
+  options: Partial<Pick<Rule, 'intervalMs' | 'isolation' | 'keepFiringForMs'>> = {},
 ): readonly Rule[] {
-  return definitions.map(({ name, expression, forMs, keepFiringForMs = 0, severity, ...texts }) => ({
+  const { intervalMs = INTERVAL_MS, isolation = 'system' } = options;
+  return definitions.map(({ name, expression, forMs, keepFiringForMs, severity, ...texts }) => ({
     key: name,
     name,
     group,
     intervalMs,
     expression,
     forMs,
-    keepFiringForMs,
+    keepFiringForMs: keepFiringForMs ?? options.keepFiringForMs ?? 0,
     labels: { severity },
     annotations: {
       summary: texts.summary,
@@ -75,16 +77,22 @@ function groupOf(
   }));
 }
 
-const FAILURES = [...HOST_FAILURES, ...FILE_SYSTEM_FAILURES, ...LINK_FAILURES];
+/** Trouble that returns within `keepFiringForMs` is one alert. */
+function lasting(intervalMs: number, keepFiringForMs: number) {
+  return { intervalMs, keepFiringForMs, isolation: 'hosts' } as const;
+}
+
+const FAILURES = [...HOST_FAILURES, ...RAID_FAILURES, ...FILE_SYSTEM_FAILURES, ...LINK_FAILURES];
 const LIMITS = [...HOST_LOAD, ...INODES, ...NETWORK_LOAD];
 
 export const BUILT_IN_RULES: readonly Rule[] = [
   ...groupOf('ringwatch-hosts', HOSTS, { isolation: 'hosts' }),
-  ...groupOf('ringwatch-host-resources', HOST_RESOURCES, { intervalMs: MINUTE, isolation: 'hosts' }),
-  ...groupOf('ringwatch-host-failures', FAILURES, { intervalMs: 30 * SECOND, isolation: 'hosts' }),
-  ...groupOf('ringwatch-host-limits', LIMITS, { intervalMs: MINUTE, isolation: 'hosts' }),
+  ...groupOf('ringwatch-host-resources', HOST_RESOURCES, lasting(MINUTE, 3 * MINUTE)),
+  ...groupOf('ringwatch-host-failures', FAILURES, lasting(30 * SECOND, 3 * MINUTE)),
+  // A short lull lowers a rate for its whole range, which is up to five minutes.
+  ...groupOf('ringwatch-host-limits', LIMITS, lasting(MINUTE, 5 * MINUTE)),
   ...groupOf('ringwatch-agents', AGENTS, { intervalMs: 30 * SECOND, isolation: 'hosts' }),
-  ...groupOf('ringwatch-checks', CHECKS, { isolation: 'hosts' }),
+  ...groupOf('ringwatch-checks', CHECKS, lasting(INTERVAL_MS, 2 * MINUTE)),
   ...groupOf('ringwatch-connection', CONNECTION),
   ...groupOf('ringwatch-performance', PERFORMANCE),
   ...groupOf('ringwatch-senders', SENDERS),

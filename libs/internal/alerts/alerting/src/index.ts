@@ -1,4 +1,4 @@
-export { BUILT_IN_RULES, builtInRule, builtInRulesEvery } from './built-in-rules.ts';
+export { BUILT_IN_RULES, builtInRule, builtInRulesEvery, hostTraitsOf } from './built-in-rules.ts';
 export { ClusterWatch, type ClusterHealth } from './cluster-watch.ts';
 export type {
   AlertLog,
@@ -9,6 +9,7 @@ export type {
   RunRuleQuery,
   WriteSamples,
 } from './evaluation/ports.ts';
+export { HostAlerts } from './evaluation/host-alerts.ts';
 export { RuleEvaluator } from './evaluation/rule-evaluator.ts';
 export { encodeRules, LISTING_BYTES_MAX } from './evaluation/rules-json.ts';
 export {

@@ -7,6 +7,8 @@
  *    absent for `keepFiringForMs`, and is then retained so that its resolution can be sent again.
  * 3. Unlike in Prometheus, a rule that exceeds its limit keeps its alerts: a failure resolves nothing.
  * 4. An alert's times from the future become the time of the evaluation, so that its timers run again.
+ * 5. With `pausesPending`, an absence only pauses `forMs`, so that intermittent trouble fires. The alert is
+ *    dropped once one absence has lasted `keepFiringForMs`, or all of them more than twice `forMs`.
  */
 import type { Histogram } from '@ringwatch/promql/internal/histograms';
 import { alertIdOf, type StoredAlert } from '@ringwatch/cluster';
@@ -25,6 +27,10 @@ export interface Alert extends StoredAlert {
   readonly hostId?: string | undefined;
   /** The first evaluation after the return of a held alert's machine. It is not committed. */
   readonly returnedAtMs?: number | undefined;
+  /** The total of a pending alert's past absences. It is not committed, so a new leader may fire earlier. */
+  readonly pausedMs?: number | undefined;
+  /** The start of a pending alert's current absence. It is not committed. */
+  readonly pausedSinceMs?: number | undefined;
 }
 
 /** The alerts of one rule, by {@link alertIdOf}. */
@@ -53,6 +59,10 @@ export interface RuleEvaluation {
   readonly queried?: Alert['queried'];
   /** Returns true if an alert's absence from `samples` proves nothing. That alert stays unchanged. */
   readonly isHeld?: (id: string) => boolean;
+  /** Returns true if an absent alert cannot return, so that `keepFiringForMs` does not apply. */
+  readonly isOver?: (id: string) => boolean;
+  /** Invariant 5. */
+  readonly pausesPending?: boolean | undefined;
 }
 
 /** Returns `sample.isReported`, unless the rule's labels have replaced the `instance` that it describes. */
@@ -83,7 +93,7 @@ export function stateOf(alert: Alert): 'pending' | 'firing' | 'resolved' {
  *   labels in a rule without isolation.
  */
 export function stepRule(rule: Rule, stored: Alerts, evaluation: RuleEvaluation): Alerts {
-  const { timeMs, samples, isHeld, queried } = evaluation;
+  const { timeMs, samples, isHeld, isOver, pausesPending, queried } = evaluation;
   const before = clampAlerts(stored, timeMs);
   if (samples.length > rule.limit) {
     const detail =
@@ -101,7 +111,8 @@ export function stepRule(rule: Rule, stored: Alerts, evaluation: RuleEvaluation)
     const known = before.get(id);
     const active = known?.resolvedAtMs === undefined ? known : undefined;
     const activeAtMs = active?.activeAtMs ?? timeMs;
-    const isDue = active?.firedAtMs === undefined && timeMs - activeAtMs >= rule.forMs;
+    const pausedMs = active === undefined ? 0 : sumPauses(active, timeMs);
+    const isDue = active?.firedAtMs === undefined && timeMs - activeAtMs - pausedMs >= rule.forMs;
     const isWaiting = isDue && active !== undefined && evaluation.isUnconfirmed?.(id) === true;
     const firedAtMs = isDue && !isWaiting ? timeMs : active?.firedAtMs;
     const annotations = Object.fromEntries(expandAll(rule.annotations, sample, evaluation));
@@ -121,13 +132,19 @@ export function stepRule(rule: Rule, stored: Alerts, evaluation: RuleEvaluation)
       previous,
       isReported,
       hostId: sample.hostId,
+      pausedMs: pausedMs > 0 ? pausedMs : undefined,
       queried,
     });
   }
   for (const [id, alert] of before) {
     if (after.has(id)) continue;
-    const isKept = alert.resolvedAtMs === undefined && isHeld?.(id) === true;
-    const next = isKept ? alert : stepAbsent(alert, timeMs, rule.keepFiringForMs);
+    if (alert.resolvedAtMs === undefined && isHeld?.(id) === true) {
+      after.set(id, alert);
+      continue;
+    }
+    const keepFiringForMs = rule.keepFiringForMs > 0 && isOver?.(id) === true ? 0 : rule.keepFiringForMs;
+    const paused = pausesPending ? pause(rule, alert, timeMs) : undefined;
+    const next = paused ?? stepAbsent(alert, timeMs, keepFiringForMs);
     if (next !== undefined) after.set(id, next);
   }
   return withoutOldestResolved(after, timeMs, rule.limit);
@@ -165,6 +182,17 @@ function clampAlerts(alerts: Alerts, timeMs: number): Alerts {
     });
   }
   return clamped ?? alerts;
+}
+
+/** Invariant 5. Returns undefined for an alert that is not pending, or that must be dropped. */
+function pause({ forMs, keepFiringForMs }: Rule, alert: Alert, timeMs: number): Alert | undefined {
+  const pausedSinceMs = Math.min(alert.pausedSinceMs ?? timeMs, timeMs);
+  const isBrief = timeMs - pausedSinceMs < keepFiringForMs && sumPauses(alert, timeMs) <= 2 * forMs;
+  return stateOf(alert) === 'pending' && isBrief ? { ...alert, pausedSinceMs } : undefined;
+}
+
+function sumPauses({ pausedMs = 0, pausedSinceMs = Infinity }: Alert, timeMs: number): number {
+  return pausedMs + Math.max(0, timeMs - pausedSinceMs);
 }
 
 function stepAbsent(alert: Alert, timeMs: number, keepFiringForMs: number): Alert | undefined {

@@ -9,7 +9,7 @@ export {
   withHostId,
   type HostFilter,
 } from './host-identity.ts';
-export { LAST_SCRAPE, SILENCE_MAX_SECONDS, TARGET_UP } from './liveness.ts';
+export { EXPORTER_MARKER, LAST_SCRAPE, SILENCE_MAX_SECONDS, TARGET_UP } from './liveness.ts';
 export {
   alertExpr,
   availableExpr,

@@ -10,7 +10,7 @@ export const SILENCE_MAX_SECONDS = 180;
 export const TARGET_UP: string = selectorOf('up', IMPORTED, 'job!="ringwatch-system"');
 
 /** Node exporter has one such series on every Unix system, with only the labels of its target. */
-const MARKER = selectorOf(MEASURE_BY_ID.load.exporter.names[0], IMPORTED);
+export const EXPORTER_MARKER: string = selectorOf(MEASURE_BY_ID.load.exporter.names[0], IMPORTED);
 
 /**
  * One series per node exporter target: the Unix time of its last scrape, or 0 if that scrape failed. A
@@ -18,5 +18,5 @@ const MARKER = selectorOf(MEASURE_BY_ID.load.exporter.names[0], IMPORTED);
  * and a failing target for 10 minutes.
  */
 export const LAST_SCRAPE: string =
-  `${TARGET_UP} == 0 and on (job, ${HOST_LABELS.join(', ')}) last_over_time(${MARKER}[10m]) ` +
-  `or timestamp(${MARKER})`;
+  `${TARGET_UP} == 0 and on (job, ${HOST_LABELS.join(', ')}) last_over_time(${EXPORTER_MARKER}[10m]) ` +
+  `or timestamp(${EXPORTER_MARKER})`;

@@ -25,8 +25,11 @@ export type HostChart =
 
 export type ConsumedResource = 'cpu' | 'memory' | 'peak-memory';
 
-/** Keeps the alerts of a file system firing while an expression returns its host and `mountpoint`. */
-export interface MountHold {
+/**
+ * Keeps an alert firing in a worse state, which its rule does not return. The expression returns the host of
+ * each such alert, and its `mountpoint`, `device` or `name` if it has one.
+ */
+export interface SubjectHold {
   readonly expression: string;
   /** The annotation `data_missing` of a held alert, if the rule's data is absent meanwhile. */
   readonly dataMissing?: string;
@@ -38,7 +41,9 @@ export interface HostTraits {
   readonly chart?: HostChart | 'page';
   /** The annotation `top_consumer` names the program that uses the most of this resource. */
   readonly consumer?: ConsumedResource;
-  readonly mountHolds?: readonly MountHold[];
+  readonly subjectHolds?: readonly SubjectHold[];
+  /** A gap restarts `for` instead of pausing it, because it shows that space was freed. */
+  readonly isForecast?: true;
   /** The rule's data can be current while its machine is offline, so its pending alerts fire even then. */
   readonly firesWhileOffline?: true;
 }
@@ -47,6 +52,7 @@ export interface Definition {
   readonly name: string;
   readonly expression: string;
   readonly forMs: number;
+  /** The default is that of the rule's group. */
   readonly keepFiringForMs?: number;
   readonly severity: 'warning' | 'critical';
   readonly summary: string;

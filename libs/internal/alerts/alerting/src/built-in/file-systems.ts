@@ -1,10 +1,13 @@
 /** Rules about file systems that fail or run out of inodes. hosts.ts has the rules about their space. */
 import { MEASURE_BY_ID } from '@ringwatch/host-measures';
-import { INSTANCE, MINUTE, PERCENT, type Definition, type MountHold } from './definition.ts';
+import { INSTANCE, MINUTE, PERCENT, type Definition, type SubjectHold } from './definition.ts';
 import { machineExpr, type MachineCondition, type Metrics } from './machine-expr.ts';
 
 const FILE_SYSTEM = `File system {{ $labels.mountpoint }} on ${INSTANCE}`;
 const SAME_MOUNT = 'on (job, instance, mountpoint)';
+
+/** With less than this share free, a file system may stop growing because writes fail. */
+export const FULL_SHARE = 0.02;
 
 /** `filesystem_device_error` exists for every mount, including one that cannot be measured. */
 function mountExpr(write: MachineCondition['write'], metric = 'filesystem_device_error'): string {
@@ -16,22 +19,22 @@ const isFailing = ({ select }: Metrics): string => `${select('filesystem_device_
 /** Node exporter puts the text of the current error into a label of each series of the mount. */
 const withoutError = (expr: string): string => `max without (device_error) (${expr})`;
 
-const WHILE_READ_ONLY: MountHold = { expression: mountExpr(isReadOnly) };
+const WHILE_READ_ONLY: SubjectHold = { expression: mountExpr(isReadOnly) };
 /** Older node exporters omit `node_filesystem_readonly` for a mount that fails. */
-const UNTIL_WRITABLE: MountHold = {
+const UNTIL_WRITABLE: SubjectHold = {
   expression: mountExpr((metrics) => {
     const isWritable = `${metrics.select('filesystem_readonly')} == 0`;
     return `${isReadOnly(metrics)} or (${isFailing(metrics)} unless ${SAME_MOUNT} ${isWritable})`;
   }),
 };
-const WHILE_FAILING: MountHold = { expression: mountExpr(isFailing) };
-const WHILE_UNMEASURED: MountHold = {
+const WHILE_FAILING: SubjectHold = { expression: mountExpr(isFailing) };
+const WHILE_UNMEASURED: SubjectHold = {
   ...WHILE_FAILING,
   dataMissing: 'The data is missing, because the file system fails. The alert shows its last known state.',
 };
 
 /** The rules skip such a file system, or lack its data, although its trouble has not ended. */
-export const WHILE_UNWRITABLE: readonly MountHold[] = [WHILE_UNMEASURED, WHILE_READ_ONLY];
+export const WHILE_UNWRITABLE: readonly SubjectHold[] = [WHILE_UNMEASURED, WHILE_READ_ONLY];
 
 /**
  * Many mounts are meant to be read-only, or are inaccessible to an unprivileged collector. These rules
@@ -50,7 +53,7 @@ export const FILE_SYSTEM_FAILURES: readonly Definition[] = [
     description:
       'Writes fail. The kernel remounts a file system after an I/O error, so read `dmesg`, check the disk, ' +
       'and run fsck. After an intended change, wait 10 minutes, and disable and enable this rule.',
-    host: { chart: 'readonly', mountHolds: [UNTIL_WRITABLE] },
+    host: { chart: 'readonly', subjectHolds: [UNTIL_WRITABLE] },
   },
   {
     name: 'HostFilesystemFailing',
@@ -64,7 +67,7 @@ export const FILE_SYSTEM_FAILURES: readonly Definition[] = [
     description:
       'Programs that use it may fail or hang, and its space is unknown. Read `dmesg`, and check the disk ' +
       'and the permissions of the mount point. Repair or unmount the file system.',
-    host: { chart: 'readonly', mountHolds: [WHILE_FAILING] },
+    host: { chart: 'readonly', subjectHolds: [WHILE_FAILING] },
   },
 ];
 
@@ -94,7 +97,7 @@ export const INODES: readonly Definition[] = [
     description:
       'No file can be created without a free inode, even if there is space. Find the folders with many ' +
       'files with `du --inodes`, and delete files.',
-    host: { chart: 'inodes', mountHolds: WHILE_UNWRITABLE },
+    host: { chart: 'inodes', subjectHolds: WHILE_UNWRITABLE },
   },
   {
     name: 'HostInodesExhaustedWithinADay',
@@ -108,6 +111,13 @@ export const INODES: readonly Definition[] = [
     description:
       'More than half of the inodes are used, and the estimate extrapolates the last 9 minutes. Find the ' +
       'program that creates the files.',
-    host: { chart: 'inodes', mountHolds: WHILE_UNWRITABLE },
+    host: {
+      chart: 'inodes',
+      isForecast: true,
+      subjectHolds: [
+        ...WHILE_UNWRITABLE,
+        { expression: inodeExpr((metrics) => `${freeInodeShare(metrics)} < ${FULL_SHARE}`) },
+      ],
+    },
   },
 ];

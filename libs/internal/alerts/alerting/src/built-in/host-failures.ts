@@ -1,17 +1,22 @@
-/** Rules about the services, disks, memory and clock of a machine that have failed. */
+/** Rules about the services, memory and clock of a machine that have failed. */
 import { COUNT, INSTANCE, MINUTE, SECOND, type Definition } from './definition.ts';
 import { exporterExpr, machineExpr } from './machine-expr.ts';
 
 const UNIT = '{{ $labels.name }}';
-const ARRAY = `RAID array {{ $labels.device }} on ${INSTANCE}`;
+
+const UNIT_HAS_FAILED = machineExpr({
+  metric: 'systemd_units',
+  write: ({ select }) => `max without (state) (${select('systemd_unit_state', 'state="failed"')} == 1)`,
+});
+const CLOCK_IS_UNSYNCHRONISED = machineExpr({
+  metric: 'timex_sync_status',
+  write: ({ select }) => `${select('timex_sync_status')} == 0`,
+});
 
 export const HOST_FAILURES: readonly Definition[] = [
   {
     name: 'HostServiceFailed',
-    expression: machineExpr({
-      metric: 'systemd_units',
-      write: ({ select }) => `max without (state) (${select('systemd_unit_state', 'state="failed"')} == 1)`,
-    }),
+    expression: UNIT_HAS_FAILED,
     forMs: 30 * SECOND,
     severity: 'warning',
     summary: `Unit ${UNIT} on ${INSTANCE} has failed`,
@@ -24,41 +29,17 @@ export const HOST_FAILURES: readonly Definition[] = [
     name: 'HostServiceRestarting',
     expression: machineExpr({
       metric: 'systemd_units',
-      write: ({ select }) => `round(increase(${select('systemd_service_restart_total')}[5m])) >= 3`,
+      write: ({ select }) => {
+        const restarts = select('systemd_service_restart_total');
+        // The short range ends the alert soon after the last restart.
+        return `round(increase(${restarts}[10m])) >= 3 and increase(${restarts}[5m]) > 0`;
+      },
     }),
     forMs: 0,
-    keepFiringForMs: MINUTE,
     severity: 'warning',
-    summary: `Service ${UNIT} on ${INSTANCE} has restarted ${COUNT} times in 5 minutes`,
+    summary: `Service ${UNIT} on ${INSTANCE} has restarted ${COUNT} times in 10 minutes`,
     description: 'The service keeps exiting, and systemd restarts it. `journalctl -u UNIT` shows the cause.',
-    host: { chart: 'units' },
-  },
-  {
-    name: 'HostRaidDegraded',
-    expression: machineExpr({
-      metric: 'md_disks_required',
-      write: ({ select }) =>
-        `${select('md_disks_required')} - ignoring (state) ${select('md_disks', 'state="active"')} > 0`,
-    }),
-    forMs: MINUTE,
-    severity: 'warning',
-    summary: `${ARRAY} lacks ${COUNT} of its disks`,
-    description:
-      'Another failure may lose its data. `mdadm --detail` names the missing disk, and shows the progress ' +
-      'of a recovery. Replace the disk.',
-    host: { chart: 'raid' },
-  },
-  {
-    name: 'HostRaidDiskFailed',
-    expression: machineExpr({
-      metric: 'md_disks_required',
-      write: ({ select }) => `max without (state) (${select('md_disks', 'state="failed"')} > 0)`,
-    }),
-    forMs: MINUTE,
-    severity: 'warning',
-    summary: `${ARRAY} has ${COUNT} failed disk(s)`,
-    description: '`mdadm --detail` names the disk. Remove it from the array, and add a replacement.',
-    host: { chart: 'raid' },
+    host: { chart: 'units', subjectHolds: [{ expression: UNIT_HAS_FAILED }] },
   },
   {
     name: 'HostProcessOomKilled',
@@ -67,6 +48,7 @@ export const HOST_FAILURES: readonly Definition[] = [
       write: ({ select }) => `increase(${select('vmstat_oom_kill')}[5m]) > 0`,
     }),
     forMs: 0,
+    keepFiringForMs: 10 * MINUTE,
     severity: 'warning',
     summary: `Host ${INSTANCE} has killed ${COUNT} process(es) for lack of memory in 5 minutes`,
     description:
@@ -88,10 +70,7 @@ export const HOST_FAILURES: readonly Definition[] = [
   },
   {
     name: 'HostClockUnsynchronised',
-    expression: machineExpr({
-      metric: 'timex_sync_status',
-      write: ({ select }) => `${select('timex_sync_status')} == 0`,
-    }),
+    expression: CLOCK_IS_UNSYNCHRONISED,
     forMs: 10 * MINUTE,
     severity: 'warning',
     summary: `The clock of ${INSTANCE} is not synchronised`,
@@ -110,7 +89,7 @@ export const HOST_FAILURES: readonly Definition[] = [
     severity: 'warning',
     summary: `The clock of ${INSTANCE} differs from its time source by {{ $value | humanizeDuration }}`,
     description: 'The time service does not correct the clock. Check its servers and the latency to them.',
-    host: { chart: 'clock' },
+    host: { chart: 'clock', subjectHolds: [{ expression: CLOCK_IS_UNSYNCHRONISED }] },
   },
   {
     // RingwatchAgentSourceFailing covers the agent's text files.

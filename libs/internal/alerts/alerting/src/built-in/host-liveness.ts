@@ -3,11 +3,9 @@
  * machine before `HostOffline` does. The result has one sample per host and job, and omits retired hosts.
  */
 import {
-  IMPORTED,
+  EXPORTER_MARKER as MARKER,
   LAST_SCRAPE,
-  MEASURE_BY_ID,
   mergedByHost,
-  selectorOf,
   SILENCE_MAX_SECONDS,
 } from '@ringwatch/host-measures';
 import { AGENT_UP } from './hosts.ts';
@@ -22,7 +20,6 @@ const bySource = (expr: string): string => `max by (job, instance) (${expr})`;
 /** `up` does not show that an agent is late. The query thread adds that from the host's status. */
 const AGENTS = bySource(`${AGENT_UP} * (1 + min_over_time(${AGENT_UP}[${RETURN_SECONDS}s]))`);
 
-const MARKER = selectorOf(MEASURE_BY_ID.load.exporter.names[0], IMPORTED);
 /** Two scrape intervals, which the number of samples gives, and the delay of a sender. */
 const OVERDUE_SECONDS = `2 * 600 / count_over_time(${MARKER}[10m]) + 15`;
 const AGE_SECONDS = `time() - timestamp(${MARKER})`;

@@ -1,7 +1,6 @@
 /** Rules about the links and the network stack of a machine. */
 import { MEASURE_BY_ID } from '@ringwatch/host-measures';
-import { COUNT, INSTANCE, MINUTE, PERCENT, type Definition } from './definition.ts';
-import { SUSTAINED } from './host-load.ts';
+import { COUNT, INSTANCE, MINUTE, PERCENT, type Definition, type SubjectHold } from './definition.ts';
 import { exporterExpr, machineExpr, type MachineCondition } from './machine-expr.ts';
 
 const INTERFACE = `Interface {{ $labels.device }} of ${INSTANCE}`;
@@ -23,16 +22,19 @@ function badPacketsExpr(kind: 'errs' | 'drop', perSecondMin: number, shareMin: n
   });
 }
 
+const WHILE_DOWN: SubjectHold = {
+  expression: interfaceExpr('network_up', ({ select }) => `${select('network_up')} == 0`),
+};
+
 export const LINK_FAILURES: readonly Definition[] = [
   {
     name: 'HostLinkFlapping',
-    expression: interfaceExpr('network_up', ({ select }) => `changes(${select('network_up')}[5m]) >= 4`),
+    expression: interfaceExpr('network_up', ({ select }) => `changes(${select('network_up')}[10m]) >= 4`),
     forMs: 0,
-    keepFiringForMs: MINUTE,
     severity: 'warning',
-    summary: `${INTERFACE} has gone down or up ${COUNT} times in 5 minutes`,
+    summary: `${INTERFACE} has gone down or up ${COUNT} times in 10 minutes`,
     description: 'Connections are interrupted. Check the cable, the port of the switch, and `dmesg`.',
-    host: { chart: 'network-errors' },
+    host: { chart: 'network-errors', subjectHolds: [WHILE_DOWN] },
   },
   {
     name: 'HostBondDegraded',
@@ -52,17 +54,17 @@ export const NETWORK_LOAD: readonly Definition[] = [
     name: 'HostPacketErrorsHigh',
     expression: badPacketsExpr('errs', 0.1, 0.01),
     forMs: 10 * MINUTE,
-    ...SUSTAINED,
+    severity: 'warning',
     summary: `${INTERFACE} has errors in ${PERCENT} of its packets`,
     description: 'Check the cable, the duplex setting and the MTU. `ethtool -S` has the kinds of errors.',
-    host: { chart: 'network-errors' },
+    host: { chart: 'network-errors', subjectHolds: [WHILE_DOWN] },
   },
   {
     name: 'HostPacketDropsHigh',
     // A healthy interface drops a few packets of unknown protocols and VLANs.
     expression: badPacketsExpr('drop', 20, 0.02),
     forMs: 10 * MINUTE,
-    ...SUSTAINED,
+    severity: 'warning',
     summary: `${INTERFACE} drops ${PERCENT} of its packets`,
     description:
       'A queue overflows, or the packets belong to an unknown VLAN or protocol. `ethtool -S` has the ' +
@@ -78,7 +80,7 @@ export const NETWORK_LOAD: readonly Definition[] = [
       return directions.map((bytes) => `${bytes} / ${speed} > 0.9 < 1.1`).join(' or ');
     }),
     forMs: 15 * MINUTE,
-    ...SUSTAINED,
+    severity: 'warning',
     summary: `${INTERFACE} uses ${PERCENT} of its bandwidth`,
     description: 'Packets queue or are dropped. Reduce the traffic, or use a faster link.',
     host: { chart: 'network' },
@@ -105,7 +107,7 @@ export const NETWORK_LOAD: readonly Definition[] = [
       write: ({ rate }) => `${rate('netstat_TcpExt_ListenOverflows')} > 1`,
     }),
     forMs: 5 * MINUTE,
-    ...SUSTAINED,
+    severity: 'warning',
     summary: `Host ${INSTANCE} drops ${COUNT} TCP connections per second at a full accept queue`,
     description:
       'A server accepts connections too slowly. `ss -lnt` shows its full queue. Add workers, or raise its ' +
@@ -119,7 +121,7 @@ export const NETWORK_LOAD: readonly Definition[] = [
       write: ({ rate }) => `${rate('netstat_Udp_RcvbufErrors')} > 10`,
     }),
     forMs: 5 * MINUTE,
-    ...SUSTAINED,
+    severity: 'warning',
     summary: `Host ${INSTANCE} drops ${COUNT} UDP datagrams per second at a full receive buffer`,
     description:
       'A program reads its socket too slowly. `ss -lunmp` shows the drops of each socket. Enlarge its ' +

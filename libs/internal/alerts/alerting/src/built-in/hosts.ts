@@ -1,7 +1,7 @@
 import {
   alertExpr,
   availableExpr,
-  availableShareExpr,
+  EXPORTER_MARKER,
   HOST_KEY,
   IMPORTED,
   LAST_SCRAPE,
@@ -11,11 +11,11 @@ import {
   TARGET_UP,
   withHostId,
   type Select,
-  type Source,
   type SourceMetrics,
 } from '@ringwatch/host-measures';
 import { INSTANCE, MINUTE, PERCENT, SECOND, type Definition } from './definition.ts';
-import { WHILE_UNWRITABLE } from './file-systems.ts';
+import { AVAILABLE_MEMORY_SHARE } from './available-memory.ts';
+import { FULL_SHARE, WHILE_UNWRITABLE } from './file-systems.ts';
 
 /** A built-in rule reads only the `ALERTS` series of this rule, and its own. */
 export const HOST_OFFLINE = 'HostOffline';
@@ -23,8 +23,11 @@ export const HOST_OFFLINE = 'HostOffline';
 /** Synthetic hosts stop reporting when a demo ends. */
 export const AGENT_UP = 'up{job="ringwatch", synthetic!="true"}';
 const IS_SCRAPED = `(${LAST_SCRAPE}) > bool time() - ${SILENCE_MAX_SECONDS}`;
+/** The single scrapes that succeed in a series of outages are no return. */
+const IS_UNSTABLE = `changes(${TARGET_UP}[10m]) >= 4 and avg_over_time(${TARGET_UP}[5m]) < 0.6`;
+const IS_REACHED = `0 * (${IS_UNSTABLE} and ${EXPORTER_MARKER}) or ${IS_SCRAPED}`;
 /** A machine is up if any sender reaches it. Unlike `max`, `topk` keeps the labels of the target. */
-const EXPORTER_UP = `topk by (instance) (1, ${mergedByHost('max', IS_SCRAPED)})`;
+const EXPORTER_UP = `topk by (instance) (1, ${mergedByHost('max', IS_REACHED)})`;
 /** A range ignores staleness markers, and an instant selector does not. */
 const REMOVED_TARGETS = `last_over_time(${TARGET_UP}[4m]) unless ${TARGET_UP}`;
 /** The series of an offline machine leave the rule's ranges within minutes, so the alert sustains itself. */
@@ -53,22 +56,6 @@ function writableSpaceExpr(write: typeof availableExpr): string {
   });
 }
 
-const ZFS_ARC = {
-  agent: { size: 'zfs_arc_size_bytes', min: 'zfs_arc_min_bytes' },
-  exporter: { size: 'node_zfs_arc_size', min: 'node_zfs_arc_c_min' },
-};
-
-/**
- * Linux counts ZFS's cache (ARC) as used, although it shrinks to its minimum on demand. An ARC that exceeds
- * the total memory belongs to the host of a container.
- */
-function availableMemoryShare({ names }: SourceMetrics, select: Select, source: Source): string {
-  const [total = '', available = ''] = names.map((name) => select(name));
-  const { size, min } = ZFS_ARC[source];
-  const reclaimable = `clamp_min((${select(size)} < ${total}) - ${select(min)}, 0)`;
-  return availableShareExpr(total, `(${available} + ${reclaimable} or ${available})`);
-}
-
 export const HOSTS: readonly Definition[] = [
   {
     name: HOST_OFFLINE,
@@ -89,6 +76,7 @@ export const HOSTS: readonly Definition[] = [
       `${TARGET_DOWN} and ${TARGET_UP} offset 30s == 0 ` +
       `unless ignoring (${HOST_KEY}) (${TARGETS_OF_OFFLINE_HOSTS})`,
     forMs: 30 * SECOND,
+    keepFiringForMs: 2 * MINUTE,
     severity: 'warning',
     summary: `Target ${INSTANCE} of job {{ $labels.job }} is down`,
     description:
@@ -116,7 +104,7 @@ export const HOST_RESOURCES: readonly Definition[] = [
     severity: 'critical',
     summary: `File system {{ $labels.mountpoint }} on ${INSTANCE} has ${PERCENT} of its space available`,
     description: 'Writes fail when the file system is full. Delete files or enlarge it.',
-    host: { chart: 'space', mountHolds: WHILE_UNWRITABLE },
+    host: { chart: 'space', subjectHolds: WHILE_UNWRITABLE },
   },
   {
     name: 'HostDiskFullWithinADay',
@@ -129,11 +117,18 @@ export const HOST_RESOURCES: readonly Definition[] = [
       '{{ $value | humanizeDuration }}',
     description:
       'The estimate extrapolates the last 10 minutes. Find the growing files, or enlarge the file system.',
-    host: { chart: 'space', mountHolds: WHILE_UNWRITABLE },
+    host: {
+      chart: 'space',
+      isForecast: true,
+      subjectHolds: [
+        ...WHILE_UNWRITABLE,
+        { expression: `${writableSpaceExpr(availableExpr)} < ${FULL_SHARE}` },
+      ],
+    },
   },
   {
     name: 'HostMemoryLow',
-    expression: `${alertExpr(MEASURE_BY_ID.memory, availableMemoryShare)} < 0.1`,
+    expression: `${AVAILABLE_MEMORY_SHARE} < 0.1`,
     forMs: 5 * MINUTE,
     severity: 'warning',
     summary: `Host ${INSTANCE} has ${PERCENT} of its memory available`,

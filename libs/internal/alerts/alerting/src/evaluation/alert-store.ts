@@ -88,12 +88,18 @@ export class AlertStore {
       if (!alerts.has(id)) changeWithCapacity(jsonBytesOf(labels)).remove.push(labels);
     for (const [id, alert] of alerts) {
       if (hasSameState(alert, committed?.alerts.get(id))) continue;
-      const { isReported: _isReported, hostId: _hostId, returnedAtMs: _returnedAtMs, ...stored } = alert;
+      const stored = withoutUncommitted(alert);
       changeWithCapacity(jsonBytesOf(stored)).set.push(stored);
     }
     if (committed !== undefined && committed.definition !== origin.definition) changeWithCapacity(0);
     return changes;
   }
+}
+
+function withoutUncommitted(alert: Alert): Alert {
+  const { isReported: _isReported, hostId: _hostId, returnedAtMs: _returnedAtMs, ...rest } = alert;
+  const { pausedMs: _pausedMs, pausedSinceMs: _pausedSinceMs, ...stored } = rest;
+  return stored;
 }
 
 /** Two versions of an alert differ in state after a transition, and after the start or the end of a hold. */

@@ -11,6 +11,7 @@
  *
  * Tested by hold.spec.ts.
  */
+import { REPORT_JOB } from '@ringwatch/samples';
 import { RETURN_SECONDS } from '../built-in/host-liveness.ts';
 import { hostOf, stateOf, type Alert, type Alerts, type RuleSample } from '../rule-state.ts';
 import { DATA_MISSING, type Rule } from '../rule.ts';
@@ -71,6 +72,12 @@ export class Hold {
   isSilent(alert: Alert): boolean {
     const state = this.#stateOf(alert);
     return state === 'offline' || state === 'late';
+  }
+
+  /** Returns whether the machine of a firing alert was retired or deleted. Other senders have no state. */
+  isRemoved(alert: Alert): boolean {
+    const hadMachine = alert.labels['job'] === REPORT_JOB || DATA_MISSING in alert.annotations;
+    return hadMachine && stateOf(alert) === 'firing' && this.#stateOf(alert) === undefined;
   }
 
   /** Adds `data_missing` to the held alerts, and removes it from those whose hold has ended. */

@@ -68,6 +68,49 @@ describe('a host that dies', () => {
   });
 });
 
+describe('a check', () => {
+  const key = 'CheckFailing';
+  const labels = { __name__: 'probe_success', job: 'checks', instance: 'https://shop.example' };
+
+  async function runCheck(failures: number, checks: number): Promise<HostBench> {
+    let count = 0;
+    const hosts = new HostBench([key], () => [[labels, Number(count++ % checks >= failures)]]);
+    await hosts.run(15 * MINUTE);
+    return hosts;
+  }
+
+  test.each([
+    [1, 2],
+    [3, 4],
+    [7, 8],
+    [12, 16],
+  ])('that fails %i times of %i has one lasting alert', async (failures, checks) => {
+    const hosts = await runCheck(failures, checks);
+    expect(statesOf(hosts, key)).toEqual(['firing']);
+    expect(hosts.bench.sent.filter(({ isResolved }) => isResolved)).toEqual([]);
+  });
+
+  test.each([
+    [1, 6],
+    [3, 16],
+  ])('that fails %i times of %i has no alert', async (failures, checks) => {
+    expect((await runCheck(failures, checks)).bench.sent).toEqual([]);
+  });
+});
+
+test.each(KINDS)('the alerts of a retired host do not keep firing (%s)', async (kind) => {
+  const [machine, hosts] = fullDisk(kind, ['HostOffline', DISK]);
+  await hosts.run(4 * MINUTE);
+  if (kind !== 'agent') {
+    machine.setAlive(false);
+    await hosts.run(7 * MINUTE);
+  }
+  expect(statesOf(hosts, DISK)).toEqual(['firing']);
+  hosts.retired.add(machine.id);
+  await hosts.run(MINUTE + 15_000);
+  expect(statesOf(hosts, DISK)).toEqual([]);
+});
+
 test('a mount that has always been read-only raises no alert', async () => {
   const [machine, hosts] = fullDisk('agent', [DISK, 'HostFilesystemBecameReadOnly']);
   machine.mount = 'read-only';

@@ -9,9 +9,9 @@ const UNSAFE_IN_PATH = /^\.{1,2}$|[/\\]/;
 
 export interface HostEvidence {
   readonly traits: HostTraits;
-  /** The result of each of the rule's `mountHolds`. */
-  readonly heldMounts: readonly (readonly RuleSample[])[];
-  /** The reasons why `heldMounts` may be incomplete. */
+  /** The result of each of the rule's `subjectHolds`. */
+  readonly heldSubjects: readonly (readonly RuleSample[])[];
+  /** The reasons why `heldSubjects` may be incomplete. */
   readonly gaps: readonly string[];
   /** The text about the top consumer, by host id. */
   readonly consumers: ReadonlyMap<string, string>;
@@ -21,22 +21,24 @@ export interface HostEvidence {
 export class HostAlerts {
   readonly gaps: readonly string[];
   readonly firesWhileOffline: boolean;
-  /** The annotation `data_missing` of each held mount, or '' if it has none. */
-  readonly #mounts = new Map<string, string>();
+  readonly pausesPending: boolean;
+  /** The annotation `data_missing` of each held subject, or '' if it has none. */
+  readonly #subjects = new Map<string, string>();
 
   constructor(private readonly evidence: HostEvidence) {
-    const { traits, heldMounts, gaps } = evidence;
+    const { traits, heldSubjects, gaps } = evidence;
     this.gaps = gaps;
     this.firesWhileOffline = traits.firesWhileOffline ?? false;
-    for (const [i, { dataMissing = '' }] of (traits.mountHolds ?? []).entries()) {
-      for (const mount of (heldMounts[i] ?? []).map(mountOf))
-        this.#mounts.set(mount, this.#mounts.get(mount) || dataMissing);
+    this.pausesPending = traits.isForecast === undefined;
+    for (const [i, { dataMissing = '' }] of (traits.subjectHolds ?? []).entries()) {
+      for (const subject of (heldSubjects[i] ?? []).map(subjectOf))
+        this.#subjects.set(subject, this.#subjects.get(subject) || dataMissing);
     }
   }
 
-  /** Returns the annotation `data_missing`, which may be '', if the alert's file system holds it. */
-  findMountHold(alert: Alert): string | undefined {
-    return this.#mounts.get(mountOf(alert));
+  /** Returns the annotation `data_missing`, which may be '', if the alert's subject holds it. */
+  findHold(alert: Alert): string | undefined {
+    return this.#subjects.get(subjectOf(alert));
   }
 
   /** @param before the alerts before the evaluation that gave `after`. */
@@ -64,8 +66,9 @@ export class HostAlerts {
   }
 }
 
-function mountOf(subject: Alert | RuleSample): string {
-  return `${hostIdOf(subject)}\n${subject.labels['mountpoint']}`;
+function subjectOf(alert: Alert | RuleSample): string {
+  const { mountpoint, device, name } = alert.labels;
+  return `${hostIdOf(alert)}\n${mountpoint ?? device ?? name}`;
 }
 
 /** The page shows an hour, which includes the start of the trouble. */

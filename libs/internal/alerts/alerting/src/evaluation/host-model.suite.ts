@@ -27,8 +27,11 @@ const RULES = [OFFLINE, DISK, UNIT, READ_ONLY, ERRORS];
 const DOWN_AFTER_MS = 2 * STEP_MS;
 /** Its series end a minute after that report. */
 const END_AFTER_MS = 3 * STEP_MS;
-/** An alert fires or resolves within this time of a change, if its host reports. */
-const SETTLE_MS = 4.5 * MINUTE;
+/**
+ * An alert fires or resolves within this time of a change, if its host reports. A disk alert keeps firing for
+ * three minutes, and a failover can delay the start and the end of that time.
+ */
+const SETTLE_MS = 6 * MINUTE;
 /** An agent's extra series follow its base series by this time. */
 const EXTRA_DELAY_MS = MINUTE;
 

@@ -45,14 +45,14 @@ export class HostQueries {
     const traits = hostTraitsOf(rule);
     if (traits === undefined) return undefined;
     const active = this.#listActive(rule.key);
-    const mountHolds = active.length > 0 ? (traits.mountHolds ?? []) : [];
+    const subjectHolds = active.length > 0 ? (traits.subjectHolds ?? []) : [];
     const [holds, consumers] = await Promise.all([
-      Promise.all(mountHolds.map(({ expression }) => this.#query(expression, timeMs))),
+      Promise.all(subjectHolds.map(({ expression }) => this.#query(expression, timeMs))),
       this.#findConsumers(traits, timeMs, result.samples),
     ]);
     return new HostAlerts({
       traits,
-      heldMounts: holds.map(({ samples }) => samples),
+      heldSubjects: holds.map(({ samples }) => samples),
       gaps: holds.flatMap(({ gaps }) => gaps),
       consumers,
       externalUrl: this.options.externalUrl ?? '',

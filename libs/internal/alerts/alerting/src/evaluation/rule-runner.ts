@@ -66,9 +66,11 @@ export class RuleRunner {
       const isHeld = (id: string): boolean => {
         const alert = known.get(id) as Alert;
         if (gaps.length > 0 || isStale || isInherited(id) || mayOmit(alert)) return true;
-        return key !== HOST_OFFLINE && hold.keeps(id, alert, hosts?.findMountHold(alert));
+        return key !== HOST_OFFLINE && hold.keeps(id, alert, hosts?.findHold(alert));
       };
-      return hold.annotate(stepRule(rule, known, { timeMs, samples, ...lookup, isHeld, isUnconfirmed }));
+      const isOver = (id: string): boolean => hosts !== undefined && hold.isRemoved(known.get(id) as Alert);
+      const evaluation = { timeMs, samples, ...lookup, isHeld, isUnconfirmed, isOver };
+      return hold.annotate(stepRule(rule, known, { ...evaluation, pausesPending: hosts?.pausesPending }));
     };
 
     let evidence: HoldEvidence = {};
