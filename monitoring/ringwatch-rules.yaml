@@ -813,17 +813,19 @@ groups:
             {{ . }} only runs the check.{{ end }}'
           chart_url: '{{ $externalURL }}/targets?find={{ $labels.instance | urlquery }}'
       - alert: CheckCertificateExpiring
-        expr: ((probe_ssl_earliest_cert_expiry - time()) / 86400 or ignoring (severity) (0 * max without (alertname,
-          alertstate, severity) (ALERTS{alertname="CheckCertificateExpiring", alertstate="firing"}) and
-          ignoring (severity) probe_success == 0)) < 14
+        expr: (((probe_ssl_last_chain_expiry_timestamp_seconds > 0 or probe_ssl_earliest_cert_expiry) - time()) /
+          86400 or ignoring (severity) (0 * max without (alertname, alertstate, severity)
+          (ALERTS{alertname="CheckCertificateExpiring", alertstate="firing"}) and ignoring (severity)
+          probe_success == 0)) < 14
         keep_firing_for: 2m
         labels:
           severity: warning
         annotations:
           summary: The certificate of {{ $labels.instance }} {{ if gt $value 0.0 }}expires in {{ printf "%.1f" $value }}
             days{{ else if lt $value 0.0 }}has expired{{ else }}has expired or expires soon{{ end }}
-          description: Renew the certificate, and reload the server.{{ with $labels.host_name }} The host {{ . }} only
-            runs the check.{{ end }}
+          description: Renew the certificate, and reload the server. The certificate may be that of a CA in the chain,
+            or of a site after a redirect.{{ with $labels.host_name }} The host {{ . }} only runs the check.{{
+            end }}
           chart_url: '{{ $externalURL }}/targets?find={{ $labels.instance | urlquery }}'
   - name: ringwatch-connection
     interval: 15s

@@ -32,6 +32,15 @@ test("an agent's check keeps its listed state and cause, and gains its certifica
   expect(withCheckResults([check], probes)).toEqual([{ ...check, check: { expirySeconds: 2e9 } }]);
 });
 
+test('a probe that has verified no chain has the expiry of the certificates that were sent', () => {
+  const probes = probesOf(SHOP, {
+    probe_success: 1,
+    probe_ssl_earliest_cert_expiry: 2e9,
+    probe_ssl_last_chain_expiry_timestamp_seconds: -62_135_596_800,
+  });
+  expect(withCheckResults([LISTED], probes)).toMatchObject([{ check: { expirySeconds: 2e9 } }]);
+});
+
 test('the expiry of the verified chain precedes that of the certificates that were sent', () => {
   const probes = probesOf(SHOP, {
     probe_success: 1,

@@ -114,8 +114,9 @@ function explainFailure({ values }: Probe): string {
 
 /** The verified chain has the root, and none of the needless certificates that a server may send. */
 function expiryOf(probe: Probe | undefined): number | undefined {
-  const verified = probe?.values['probe_ssl_last_chain_expiry_timestamp_seconds'];
-  return verified ?? probe?.values['probe_ssl_earliest_cert_expiry'];
+  const verified = probe?.values['probe_ssl_last_chain_expiry_timestamp_seconds'] ?? 0;
+  // Blackbox exporter reports the year 1 if it has verified no chain.
+  return verified > 0 ? verified : probe?.values['probe_ssl_earliest_cert_expiry'];
 }
 
 function keyOf(labels: Labels): string {

@@ -149,6 +149,11 @@ const shortCertificate = (dueSeconds: number): Scenario => ({
   certificate_renewal_due_timestamp_seconds: flat(dueSeconds),
 });
 
+const expiries = (verified: number, sent: number) => ({
+  probe_ssl_last_chain_expiry_timestamp_seconds: flat(verified),
+  probe_ssl_earliest_cert_expiry: flat(sent),
+});
+
 const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['HostOffline', { [UP]: step(1, 0) }],
   ['RingwatchTargetDown', { [TARGET]: step(1, 0) }],
@@ -169,6 +174,10 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchAgentSourceFailing', { 'agent_problem{kind="source_failing"}': step(0, 1) }],
   ['CheckFailing', { probe_success: step(1, 0) }],
   ['CheckCertificateExpiring', { probe_ssl_earliest_cert_expiry: flat(FAULT + 14 * 86_400) }],
+  // A root expires first; the server sends a needless expired certificate; no chain was verified.
+  ['CheckCertificateExpiring', expiries(FAULT + 14 * 86_400, FAULT + 90 * 86_400)],
+  ['CheckCertificateExpiring', expiries(FAULT + 14 * 86_400, 1)],
+  ['CheckCertificateExpiring', expiries(-62_135_596_800, FAULT + 14 * 86_400)],
   ['RingwatchRedisUnreachable', { [storage('up')]: step(1, 0) }],
   ['RingwatchRedisUnreachable', { [connection('redis_config')]: step(1, 0) }],
   ['RingwatchConsulUnreachable', { [connection('consul')]: step(1, 0) }],

@@ -8,7 +8,9 @@ const EXPIRING = 'CheckCertificateExpiring';
 const EXPIRY_DAYS_MIN = 14;
 
 const FAILING = 'probe_success == 0';
-const DAYS_LEFT = '(probe_ssl_earliest_cert_expiry - time()) / 86400';
+/** The verified chain has no needless certificate. Without one, blackbox exporter reports the year 1. */
+const EXPIRY = 'probe_ssl_last_chain_expiry_timestamp_seconds > 0 or probe_ssl_earliest_cert_expiry';
+const DAYS_LEFT = `((${EXPIRY}) - time()) / 86400`;
 /**
  * No check reports an expiry while its server is down, and blackbox exporter reports none for an expired
  * certificate. The alert therefore sustains itself, with the value 0, while the check fails.
@@ -44,7 +46,9 @@ export const CHECKS: readonly Definition[] = [
     summary:
       `The certificate of ${INSTANCE} {{ if gt $value 0.0 }}expires in {{ printf "%.1f" $value }} days` +
       '{{ else if lt $value 0.0 }}has expired{{ else }}has expired or expires soon{{ end }}',
-    description: `Renew the certificate, and reload the server.${CHECKING_HOST}`,
+    description:
+      'Renew the certificate, and reload the server. The certificate may be that of a CA in the chain, ' +
+      `or of a site after a redirect.${CHECKING_HOST}`,
     chartUrl: TARGETS_ROW,
     host: { firesWhileOffline: true },
   },
