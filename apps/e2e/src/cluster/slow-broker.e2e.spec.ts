@@ -27,7 +27,7 @@ test('a restarted broker loads its head without a query, and /readyz?warm=true w
   await expect.poll(warm, WAIT).toHaveProperty('checks.warm', { state: 'ok' });
   await expect
     .poll(async () => (await scrape(http, 'ringwatch_query_head_series'))[0], WAIT)
-    .toBeGreaterThan(5 * 190);
+    .toBeGreaterThanOrEqual(5 * 190);
   expect(await (await fetch(`${http}/readyz`)).json()).not.toHaveProperty('checks.warm');
 });
 

@@ -10,8 +10,14 @@ export interface WrittenSeries {
   readonly hasInvalidHistogram?: boolean;
 }
 
+interface MarkedSeries extends Omit<WrittenSeries, 'values'> {
+  /** `null` is a staleness marker. */
+  readonly values: readonly (number | null)[];
+}
+
 /** The two tags, the length, the value, and a time of at most 7 bytes. */
 const SAMPLE_BYTES_MAX = 19;
+const STALE_BITS = 0x7ff0_0000_0000_0002n;
 /** The field `count_int` of a histogram. */
 const COUNT_OF_ONE = Buffer.from([8, 1]);
 /** The tag of a Snappy literal whose length follows in four bytes. */
@@ -32,7 +38,7 @@ export function expectedLabels(hostId: string, hostLabels: Labels, key: string):
 }
 
 /** Encodes a `WriteRequest` as one uncompressed Snappy block. */
-export function encodeWriteRequest(series: readonly WrittenSeries[]): Buffer<ArrayBuffer> {
+export function encodeWriteRequest(series: readonly MarkedSeries[]): Buffer<ArrayBuffer> {
   return toSnappyBlock(Buffer.concat(series.map((one) => seriesField(labelFields(one.labels), one))));
 }
 
@@ -51,7 +57,7 @@ export async function remoteWrite(url: string, body: Buffer<ArrayBuffer>): Promi
 }
 
 /** Encodes one series of a request. @param labels the result of {@link labelFields}. */
-export function seriesField(labels: Buffer, series: Omit<WrittenSeries, 'labels'>): Buffer {
+export function seriesField(labels: Buffer, series: Omit<MarkedSeries, 'labels'>): Buffer {
   const histograms = series.hasInvalidHistogram === true ? [field(4, COUNT_OF_ONE)] : [];
   return field(1, labels, sampleFields(series), ...histograms);
 }
@@ -63,14 +69,15 @@ export function labelFields(labels: Labels): Buffer {
   );
 }
 
-function sampleFields({ timesMs, values }: Omit<WrittenSeries, 'labels'>): Buffer {
+function sampleFields({ timesMs, values }: Omit<MarkedSeries, 'labels'>): Buffer {
   const bytes = Buffer.allocUnsafe(values.length * SAMPLE_BYTES_MAX);
   let at = 0;
   for (let i = 0; i < values.length; i++) {
     const start = at;
     bytes[start] = (2 << 3) | 2;
     bytes[start + 2] = (1 << 3) | 1;
-    bytes.writeDoubleLE(values[i] as number, start + 3);
+    if (values[i] === null) bytes.writeBigUInt64LE(STALE_BITS, start + 3);
+    else bytes.writeDoubleLE(values[i] as number, start + 3);
     bytes[start + 11] = 2 << 3;
     at = writeVarint(bytes, start + 12, timesMs[i] as number);
     bytes[start + 1] = at - start - 2;

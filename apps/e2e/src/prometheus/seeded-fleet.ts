@@ -31,6 +31,7 @@ const HOSTS: readonly HostPlan[] = [
   plan('edge', {}, 60, 10_000),
 ];
 const BOUNDS = ['0.05', '0.1', '0.5', '1', '2.5', '+Inf'];
+const LOOKBACK_SECONDS = 300;
 const DROP_PROBABILITY = 0.03;
 const RESET_PROBABILITY = 0.008;
 /** Prometheus rejects samples that are an hour older than its newest sample. */
@@ -106,14 +107,33 @@ function gaugesAt({ hostId }: HostPlan, second: number, random: Random): Record<
   };
 }
 
+/** The values of one host at one time. */
+type Row = Pick<PlainReport, 'hostId' | 'labels' | 'timestamp'> & {
+  readonly metrics: Readonly<Record<string, number | null>>;
+};
+
+/** The staleness markers of each silence: after three intervals, and at least a minute. */
+function* markersOf(reports: readonly PlainReport[]): Generator<Row> {
+  for (const own of Map.groupBy(reports, ({ hostId }) => hostId).values())
+    for (const [i, report] of own.entries()) {
+      const timestamp = report.timestamp + Math.max((3 * (report.intervalMs ?? Infinity)) / 1_000, 60);
+      if (timestamp >= (own[i + 1]?.timestamp ?? Infinity)) continue;
+      const recent = own.slice(0, i + 1).filter((one) => one.timestamp >= timestamp - LOOKBACK_SECONDS);
+      const keys = recent.flatMap(({ metrics }) => Object.keys(metrics));
+      yield { ...report, timestamp, metrics: Object.fromEntries(keys.map((key) => [key, null])) };
+    }
+}
+
 /** Writes the reports to a Prometheus. Each report also gets `up`, so that the listings are comparable. */
 export async function writeToPrometheus(url: string, reports: readonly PlainReport[]): Promise<void> {
-  const [first, last] = [reports[0]?.timestamp ?? 0, reports.at(-1)?.timestamp ?? 0];
+  const samples = reports.map((report) => ({ ...report, metrics: { ...report.metrics, up: 1 } }));
+  const rows: Row[] = [...samples, ...markersOf(reports)].sort((a, b) => a.timestamp - b.timestamp);
+  const [first, last] = [rows[0]?.timestamp ?? 0, rows.at(-1)?.timestamp ?? 0];
   for (let from = first; from <= last; from += WRITE_SECONDS) {
-    const series = new Map<string, { labels: Labels; timesMs: number[]; values: number[] }>();
-    for (const { hostId, labels = {}, timestamp, metrics } of reports) {
+    const series = new Map<string, { labels: Labels; timesMs: number[]; values: (number | null)[] }>();
+    for (const { hostId, labels = {}, timestamp, metrics } of rows) {
       if (timestamp < from || timestamp >= from + WRITE_SECONDS) continue;
-      for (const [key, value] of Object.entries({ ...metrics, up: 1 })) {
+      for (const [key, value] of Object.entries(metrics)) {
         const id = `${hostId} ${key}`;
         const one = series.get(id) ?? {
           labels: expectedLabels(hostId, labels, key),
