@@ -49,6 +49,7 @@ export interface FleetOptions extends QueryOptions {
 
 const IDLE = `mode=~"${IDLE_MODES.join('|')}"`;
 const BUSY = `mode!~"${IDLE_MODES.join('|')}"`;
+const PER_HOST = 'without (cpu, mode)';
 const REPORTED = 'job="ringwatch"';
 const [UPTIME] = MEASURE_BY_ID.uptime.agent.names;
 /** The share of a window that an agent's reports must cover for a rate of its idle time. */
@@ -108,7 +109,7 @@ function formulaExpr(
     const series = select(...selector);
     if (!isInstant) return `rate(${series}[${window}])`;
     // After a change of a host's labels, the window also holds the ended series, whose rate would be added.
-    return isExporter || isIdleForm
+    return isExporter || metrics.formula === 'busy'
       ? `irate(${series}[${window}])`
       : `(irate(${series}[${window}]) and ${series})`;
   };
@@ -117,8 +118,12 @@ function formulaExpr(
   switch (metrics.formula) {
     case 'busy': {
       // Averages and ratios are the same for any number of replicas. This ratio selects each series once.
-      if (!isIdleForm)
-        return `1 / (1 + sum by (${by}) (${rate(name, IDLE)}) / sum by (${by}) (${rate(name, BUSY)})) >= 0`;
+      const ratio = (grouping: string): string =>
+        `1 / (1 + sum ${grouping} (${rate(name, IDLE)}) / sum ${grouping} (${rate(name, BUSY)})) >= 0`;
+      if (!isIdleForm && !isInstant) return ratio(`by (${by})`);
+      // The series of one mode suffice to tell which labels are current.
+      const current = `count ${PER_HOST} (${select(name, 'mode="idle"')})`;
+      if (!isIdleForm) return `avg by (${by}) (${ratio(PER_HOST)} and ${current})`;
       const busy = `clamp_min(1 - sum by (${by}) (avg by (${by}, mode) (${rate(name, IDLE)})), 0)`;
       if (isInstant) return busy;
       // The uptime grows by less than the window if the agent's reports cover only a part of it.
