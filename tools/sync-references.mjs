@@ -17,7 +17,7 @@ const BROWSER_OPTIONS = {
     jsxImportSource: 'preact',
     types: ['vite/client'],
   },
-  [`${SCOPE}e2e`]: { lib: DOM_LIB },
+  [`${SCOPE}e2e`]: { lib: ['esnext', 'dom', 'dom.iterable'] },
 };
 
 /** Directories of programs that a project may have in addition to its sources. */

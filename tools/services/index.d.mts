@@ -141,7 +141,12 @@ export interface TestAuthority {
    * Returns one certificate, by default a CA's. A name keeps its key, so a second call renews or cross-signs it.
    * @param signer an earlier name, such as `root` or `intermediate`, or `name` itself
    */
-  certify(name: string, signer: string, days: number, options?: { readonly extension?: string; readonly rsaBits?: number }): TlsIdentity;
+  certify(
+    name: string,
+    signer: string,
+    days: number,
+    options?: { readonly extension?: string; readonly rsaBits?: number },
+  ): TlsIdentity;
   remove(): void;
 }
 
