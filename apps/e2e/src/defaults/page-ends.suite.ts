@@ -38,6 +38,8 @@ const chartOf = (title: string): Locator =>
 
 /** Opens a view, and returns the samples of each host in the response that the page got for a metric. */
 async function loadLines(path: string, metric: string): Promise<Map<string, [number, string][]>> {
+  // The previous view may still await a response for the same metric.
+  await page.goto('about:blank');
   const responded = page.waitForResponse(
     (response) =>
       response.url().includes('/query_range') &&
