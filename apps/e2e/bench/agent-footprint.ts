@@ -15,12 +15,12 @@ import { appMain } from '../src/system.ts';
 import { cpuMsOf, memoryOf } from '../src/process-usage.ts';
 
 const INTERVAL_MS = 1_000;
+/** Shorter than the period of the slow sources, so that no series is missed. */
+const SAMPLE_MS = 5_000;
 const WARM_UP_SECONDS = 15;
 const MEASURED_SECONDS = 40;
 /** The agent's second choice of series, after a minute, includes those that need a rate. */
 const SETTLING_SECONDS = 65;
-/** A multiple of the period of the slow sources. */
-const COMPARED_SECONDS = 30;
 
 export interface Footprint {
   /** Percent of one core. */
@@ -63,7 +63,7 @@ export async function measureFootprints(): Promise<Footprints> {
       rss: peaks[i] as number,
     })) as [Omit<Footprint, 'series'>, Omit<Footprint, 'series'>];
     return {
-      agent: { ...own, series: await storedSeries(broker, 'bench') },
+      agent: { ...own, series: (await latestKeys(broker, 'bench')).length },
       exporter: { ...other, series, version: exporter.version },
     };
   } finally {
@@ -73,10 +73,13 @@ export async function measureFootprints(): Promise<Footprints> {
 
 /**
  * Runs this agent and that of another release side by side, with their default sources and one broker.
+ * The series are the distinct ones of the measured time.
  * @param release the folder of a built checkout.
+ * @param seconds a multiple of 30, the period of the slow sources.
  */
 export async function compareWithRelease(
   release: string,
+  seconds: number,
 ): Promise<Record<'agent' | 'release' | 'ratio', Footprint>> {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-footprint-'));
   try {
@@ -85,7 +88,7 @@ export async function compareWithRelease(
       const flags = ['--brokers', broker.grpc, '--host-id', hostId];
       const { pid } = await startApp(main, join(folder, hostId), flags);
       await sleep(SETTLING_SECONDS * 1_000);
-      return { ...(await measureProcess(pid)), series: await storedSeries(broker, hostId) };
+      return measureAgent(pid, seconds, () => latestKeys(broker, hostId));
     };
     const [own, other] = await Promise.all([
       measure('agent', appMain('agent')),
@@ -98,15 +101,21 @@ export async function compareWithRelease(
   }
 }
 
-async function measureProcess(pid: number): Promise<Omit<Footprint, 'series'>> {
+async function measureAgent(
+  pid: number,
+  seconds: number,
+  readKeys: () => Promise<readonly string[]>,
+): Promise<Footprint> {
   const fromMs = performance.now();
   const usedMs = cpuMsOf(pid);
+  const keys = new Set<string>();
   let rss = 0;
-  for (let second = 0; second < COMPARED_SECONDS; second++) {
-    await sleep(1_000);
+  while (performance.now() - fromMs < seconds * 1_000) {
+    await sleep(SAMPLE_MS);
     rss = Math.max(rss, memoryOf(pid).rss);
+    for (const key of await readKeys()) keys.add(key);
   }
-  return { cpu: ((cpuMsOf(pid) - usedMs) / (performance.now() - fromMs)) * 100, rss };
+  return { cpu: ((cpuMsOf(pid) - usedMs) / (performance.now() - fromMs)) * 100, rss, series: keys.size };
 }
 
 function startApp(main: string, dataDir: string, flags: readonly string[]): Promise<ChildApp> {
@@ -135,11 +144,11 @@ async function scrapeFor(
   return { series, peaks };
 }
 
-async function storedSeries(broker: ChildApp, hostId: string): Promise<number> {
+async function latestKeys(broker: ChildApp, hostId: string): Promise<readonly string[]> {
   const queries = new BrokerQueries({ brokers: [broker.grpc] });
   try {
     const { schemas } = await queries.getLatest({ hostIds: [hostId], metrics: [], after: '', limit: 1 });
-    return schemas[0]?.keys.length ?? 0;
+    return schemas[0]?.keys ?? [];
   } finally {
     queries.close();
   }

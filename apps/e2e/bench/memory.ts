@@ -8,7 +8,7 @@
  * 3. The systems start one after another, and then idle side by side. Idle CPU is that of each system's
  *    second minute, and memory is the mean of that minute.
  *
- * usage: npm run bench -- memory [agent [--release ABSOLUTE_PATH]] [--rounds N]
+ * usage: npm run bench -- memory [agent [--release ABSOLUTE_PATH [--seconds 30]]] [--rounds N]
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -46,7 +46,11 @@ interface Started {
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
-  options: { rounds: { type: 'string', default: '3' }, release: { type: 'string' } },
+  options: {
+    rounds: { type: 'string', default: '3' },
+    release: { type: 'string' },
+    seconds: { type: 'string', default: '30' },
+  },
 });
 const scratch = mkdtempSync(join(tmpdir(), 'ringwatch-memory-bench-'));
 
@@ -120,7 +124,8 @@ async function measureSystems(): Promise<Record<string, Footprint>> {
 
 function measure(): Promise<object> {
   if (positionals[0] !== 'agent') return measureSystems();
-  return flags.release === undefined ? measureFootprints() : compareWithRelease(flags.release);
+  if (flags.release === undefined) return measureFootprints();
+  return compareWithRelease(flags.release, Number(flags.seconds));
 }
 
 try {
