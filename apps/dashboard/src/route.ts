@@ -21,6 +21,7 @@ import { addHostParams, parseHostParams, type HostParams } from './host/host-par
 import { withBase, withoutBase } from './live/base-path.ts';
 import { formatViewOptions, parseViewOptions } from './shell/view-options.ts';
 import { addTopParams, parseTopParams, type TopParams } from './top/top-params.ts';
+import { mayDiscardInput } from './shell/unsaved-input.ts';
 
 export type { TimeSpan } from './chart/chart-params.ts';
 export { rangeOfSeconds, secondsOfRange, type Range } from './chart/ranges.ts';
@@ -398,7 +399,10 @@ export const route = signal<Route>(FLEET);
 
 /** Reads the URL and follows the browser's Back and Forward. Call it once at startup. */
 export function followAddress(): void {
-  addEventListener('popstate', readAddress);
+  addEventListener('popstate', () => {
+    if (mayDiscardInput()) readAddress();
+    else history.pushState(null, '', formatRoute(route.value));
+  });
   readAddress();
 }
 

@@ -13,13 +13,17 @@ export function discardUnsavedInput(): void {
   for (const form of document.forms) form.removeAttribute(EDITED);
 }
 
+export function mayDiscardInput(within: ParentNode | null = document): boolean {
+  return !hasUnsavedInput(within) || confirm('Discard what you entered?');
+}
+
 /**
  * Asks before Escape, a reload or the returned function discards an edited form of the dialog.
  * @returns a function that closes the dialog.
  */
 export function useDiscardGuard(dialog: RefObject<HTMLDialogElement | null>): () => void {
   const isEdited = (): boolean => hasUnsavedInput(dialog.current);
-  const mayClose = (): boolean => !isEdited() || confirm('Discard what you entered?');
+  const mayClose = (): boolean => mayDiscardInput(dialog.current);
   const dismiss = (): void => {
     if (mayClose()) dialog.current?.close();
   };
