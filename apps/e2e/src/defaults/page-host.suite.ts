@@ -108,6 +108,15 @@ test.each(['ill-agent', 'ill-exporter'])('every chart address shows values of %s
   }
 });
 
+test('a broken array that lacks no disk is a fault', async () => {
+  const metrics = { load1: 1, 'md_broken{device="md1"}': 1, 'md_broken{device="md2"}': 0 };
+  await request(`${system.broker}/api/v1/reports`, 'POST', { hostId: 'ill-array', timestamp: end, metrics });
+  await open('ill-array');
+  const faults = page.getByRole('list', { name: 'Faults' }).getByRole('link');
+  await expect.poll(() => faults.allTextContents(), WAIT).toEqual(['Broken RAID array: md1']);
+  await request(`${system.url}api/v1/host?id=ill-array`, 'DELETE');
+});
+
 test('a silent host lists the faults of its last report', async () => {
   const metrics = { load1: 1, 'systemd_unit_state{name="backup.service",state="failed"}': 1 };
   await request(`${system.broker}/api/v1/reports`, 'POST', [

@@ -1,10 +1,14 @@
 /** The agent sees how machines with a real systemd fail, under the hardened unit that a join installs. */
+// @module-tag chromium
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { quoteShell } from '@ringwatch/kernel/text';
+import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { appMain, ROOT } from '../system.ts';
+import { launchChromium } from '../browser.ts';
+import { signInWithToken } from '../page/sign-in-form.ts';
+import { appMain, ensureProgram, ROOT } from '../system.ts';
 import { until } from '../until.ts';
 import { CAN_BUILD_MACHINES, Machines, type Machine } from './namespace-machines.ts';
 
@@ -12,6 +16,9 @@ import { CAN_BUILD_MACHINES, Machines, type Machine } from './namespace-machines
 const SOON = { timeout: 180_000, interval: 3_000 };
 /** An alert keeps firing for three minutes, and `HostServiceRestarting` for five more. */
 const AFTER_RESTART_WINDOW = { timeout: 480_000, interval: 10_000 };
+/** The page lists a restart for 15 minutes. */
+const AFTER_RECENT_FAULTS = { timeout: 840_000, interval: 10_000 };
+const CONTAINER_ID = '5ca1ab1e'.repeat(8);
 const RINGWATCH = `node ${quoteShell(appMain('cli'))}`;
 /** As in a container, the agent finds the machine's `/run` only below the host root. */
 const HOST_ROOT = [
@@ -46,9 +53,16 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces', { timeout: 900
   let joined: Machine;
   let contained: Machine;
   let busless: Machine;
+  let browser: Browser;
+  let page: Page;
 
   const ringwatch = (words: string): Promise<string> => server.asUser(`${RINGWATCH} ${words}`);
   const query = (expression: string): Promise<string> => ringwatch(`query ${quoteShell(expression)}`);
+
+  const listFaults = (): Promise<string[]> =>
+    page.getByRole('list', { name: 'Faults' }).getByRole('link').allTextContents();
+  const listRows = async (): Promise<string> =>
+    (await page.locator('.programs tbody tr').allInnerTexts()).join('\n');
 
   async function restartAgent(machine: Machine, settings: readonly string[]): Promise<void> {
     await machine.asRoot(`set -e
@@ -78,9 +92,16 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces', { timeout: 900
     await joined.asRoot('rm /run/systemd/container');
     for (const machine of [joined, contained, busless]) await machine.asRoot(`${joinCommand} --systemd`);
     await restartAgent(contained, HOST_ROOT);
+    browser = await launchChromium(machines.onWorkstation(await ensureProgram('chromium')));
+    page = await browser.newPage({ ignoreHTTPSErrors: true });
+    const printed = (pattern: RegExp): string => pattern.exec(launcher.output())?.[0] ?? '';
+    const url = printed(/(?<=Open )https:\S+/);
+    await signInWithToken(page, url, await server.asUser(printed(/cat \S+\.token/)));
+    await page.goto(`${url}hosts/${joined.name}`);
   }, 300_000);
 
   afterAll(async () => {
+    await browser?.close();
     await machines?.stop();
     rmSync(folder, { recursive: true, force: true });
   });
@@ -126,6 +147,23 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces', { timeout: 900
     await expect.poll(() => query(writes), SOON).toContain(joined.name);
   });
 
+  test("the host's page shows the faults, and a service and a container for as long as they run", async () => {
+    await expect.poll(listFaults, SOON).toContain('Failed unit: exhausted.service');
+    await expect.poll(async () => (await listFaults()).join(), SOON).toContain('Restarting service: looping');
+    await joined.asRoot(
+      `systemd-run --scope --unit docker-${CONTAINER_ID} perl -e '1 while 1' < /dev/null &> /dev/null &`,
+    );
+    const container = new RegExp(String.raw`^${CONTAINER_ID.slice(0, 12)}\s+container`, 'm');
+    const service = /^export\s+service/m;
+    await expect.poll(listRows, SOON).toMatch(container);
+    await expect.poll(listRows, SOON).toMatch(service);
+
+    await joined.asRoot(`systemctl stop export docker-${CONTAINER_ID}.scope`);
+    await expect.poll(listRows, SOON).not.toMatch(container);
+    await expect.poll(listRows, SOON).not.toMatch(service);
+    expect(await listRows()).toContain('ringwatch-agent');
+  });
+
   test('the alerts about services fire and resolve', async () => {
     const listFiring = async (alert: string): Promise<string> =>
       query(`ALERTS{alertname="${alert}",alertstate="firing",instance="${joined.name}"}`);
@@ -137,5 +175,10 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces', { timeout: 900
     await expect
       .poll(() => listFiring('HostServiceRestarting'), AFTER_RESTART_WINDOW)
       .not.toContain('.service');
+  });
+
+  test("the faults leave the host's page", async () => {
+    await expect.poll(async () => (await listFaults()).join(), AFTER_RECENT_FAULTS).not.toContain('.service');
+    expect(await listRows()).toContain('ringwatch-agent');
   });
 });

@@ -47,6 +47,15 @@ const FAULTS: readonly FaultSpec[] = [
     expr: (select, metric) => `${select(metric, 'state="failed"')} == 1`,
   },
   {
+    title: 'Broken RAID array',
+    topic: 'raid',
+    tone: 'error',
+    // Only the agent has this series.
+    metric: 'node_md_broken',
+    by: 'device',
+    expr: (select, metric) => `${select(metric)} == 1`,
+  },
+  {
     title: 'Degraded RAID array',
     topic: 'raid',
     tone: 'error',
