@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import type { Labels } from '../chart/prometheus-api.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { formatTimeAmong } from '../format/instant.ts';
 import { presentSeconds } from '../live/server-clock.ts';
@@ -16,6 +17,7 @@ import { OtherAnnotations, RunbookLink, Summary } from './annotations.tsx';
 import { CheckLink } from './check-alerts.tsx';
 import { HostChartLink } from './host-chart-link.tsx';
 import { EditRuleButton } from './rule-dialogs.tsx';
+import type { ChartedRule } from './rules-api.ts';
 import { SilenceButton } from './silence-dialog.tsx';
 
 /** A chart of a longer expression has the name of the rule as its title. */
@@ -88,7 +90,7 @@ export function AlertChart({
   route,
   height = CHART_HEIGHT,
 }: {
-  readonly alert: Pick<ActiveAlert, 'rule' | 'labels'>;
+  readonly alert: { readonly rule: ChartedRule; readonly labels: Labels };
   readonly route: AlertsRoute;
   readonly height?: number;
 }): JSX.Element {

@@ -4,14 +4,14 @@ import type { Labels } from '../chart/prometheus-api.ts';
 import { SYSTEM_JOB } from '../system/system-job.ts';
 import { checkOf, hostOf } from './active-alerts.ts';
 import { alertQueries } from './alert-queries.ts';
-import type { AlertRule } from './rules-api.ts';
+import type { ChartedRule } from './rules-api.ts';
 
 /** A cause precedes its alert by up to the window of a typical rate. */
 const ALERT_MARGIN_SECONDS = 300;
 
 export interface AlertChangesLinkProps {
   readonly labels: Labels;
-  readonly rule: AlertRule;
+  readonly rule: ChartedRule;
   /** When the rule's condition began to hold, in Unix seconds. */
   readonly activeAt: number;
 }

@@ -1,7 +1,7 @@
 /** One alert of the history, with its annotations, its actions and its chart. */
 import type { JSX } from 'preact';
-import type { Labels } from '../chart/prometheus-api.ts';
 import { usePolled } from '../chart/use-polled.ts';
+import { ErrorNote } from '../dashboards/use-action.tsx';
 import type { AlertsRoute } from '../route.ts';
 import { HostLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
@@ -12,42 +12,51 @@ import { AlertChangesLink } from './alert-changes-link.tsx';
 import { AlertSince } from './alert-marks.tsx';
 import { RoutingNote } from './alert-routing.tsx';
 import { allAlerts, ruleChanges } from './alert-state.ts';
-import { fillAnnotations } from './annotation-links.ts';
 import { OtherAnnotations, RunbookLink, Summary } from './annotations.tsx';
 import { CheckLink } from './check-alerts.tsx';
+import { getPastAlert, type Period } from './history-api.ts';
 import { HostChartLink } from './host-chart-link.tsx';
 import { EditRuleButton } from './rule-dialogs.tsx';
-import { getRules, type AlertRule, type RuleListing } from './rules-api.ts';
 import { MaySilence, SilenceButton, SilenceDialog } from './silence-dialog.tsx';
 import { getSilences } from './silences-api.ts';
 
 const CHART_HEIGHT = 220;
+/** A live range moves the start of a period that it cuts. */
+const RELOAD_SECONDS = 60;
+const CURRENT_RULE = 'The text and the chart use the current rule, which may have changed since this alert.';
+const UNKNOWN_RULE = 'The alert has no text or chart, because its rule is no longer known.';
 
 export interface AlertDetailsProps {
-  readonly labels: Labels;
-  /** Unix seconds. */
-  readonly firedAt: number;
+  readonly period: Period;
+  /** The precision of the period's times. */
+  readonly stepSeconds: number;
   readonly route: AlertsRoute;
 }
 
-export function AlertDetails({ labels, firedAt, route }: AlertDetailsProps): JSX.Element | null {
-  const { value: listing } = usePolled(String(ruleChanges.value), getRules, undefined);
-  const { value: silences } = usePolled('', getSilences, undefined);
-  if (listing === undefined) return null;
-  const rule = findRule(listing, labels);
-  if (rule === undefined) return <p class="muted">The alert has no chart, because its rule was removed.</p>;
+export function AlertDetails({ period, stepSeconds, route }: AlertDetailsProps): JSX.Element | null {
+  const { labels, start, end, isFiring } = period;
   const id = toMatchers(labels).join();
-  const current = allAlerts.value.find(
-    (alert) => alert.rule.name === rule.name && toMatchers(alert.labels).join() === id,
+  const firedAt = Math.min(end, start + stepSeconds);
+  const { value: past, problem } = usePolled(
+    JSON.stringify([id, Math.floor(firedAt / RELOAD_SECONDS), ruleChanges.value]),
+    (signal) => getPastAlert(id, firedAt, signal),
+    undefined,
   );
-  const annotations = current?.annotations ?? fillAnnotations(rule.annotations, labels);
+  const { value: silences } = usePolled('', getSilences, undefined);
+  if (past === undefined) return <ErrorNote error={problem} />;
+  const { rule, isPastRule } = past;
+  // The alert may have fired again since the displayed range.
+  const current = allAlerts.value.find(
+    (alert) => isFiring && alert.activeAtMs <= end * 1_000 && toMatchers(alert.labels).join() === id,
+  );
+  const { annotations } = current ?? past;
   // The history cuts a period at the start of the displayed range.
-  const activeAt = Math.min(firedAt - rule.duration, (current?.activeAtMs ?? Infinity) / 1_000);
+  const activeAt = Math.min(start - (rule?.duration ?? 0), (current?.activeAtMs ?? Infinity) / 1_000);
   const hostId = labels['job'] === SYSTEM_JOB ? undefined : hostOf(labels);
   return (
     <MaySilence.Provider value={silences?.mayChange === true}>
       <section class="alert-list" aria-label="Selected alert">
-        <h2>{shownName(rule.name)}</h2>
+        <h2>{shownName(labels['alertname'] ?? '')}</h2>
         <div class="card alert-text">
           <div class="alert-title">
             <Summary annotations={annotations} />
@@ -60,24 +69,15 @@ export function AlertDetails({ labels, firedAt, route }: AlertDetailsProps): JSX
             <HostChartLink annotations={annotations} frozen={route.frozen} />
             <CheckLink labels={labels} />
             <RunbookLink annotations={annotations} />
-            <AlertChangesLink labels={labels} rule={rule} activeAt={activeAt} />
+            {rule && <AlertChangesLink labels={labels} rule={rule} activeAt={activeAt} />}
             {current?.isSilenced !== true && <SilenceButton labels={labels} text="Silence" />}
-            <EditRuleButton rule={rule} text="Edit rule" />
+            {rule && <EditRuleButton rule={rule} text="Edit rule" />}
           </div>
         </div>
-        <AlertChart alert={{ rule, labels }} route={route} height={CHART_HEIGHT} />
+        {rule && <AlertChart alert={{ rule, labels }} route={route} height={CHART_HEIGHT} />}
+        {!isPastRule && <p class="muted">{rule ? CURRENT_RULE : UNKNOWN_RULE}</p>}
       </section>
       <SilenceDialog />
     </MaySilence.Provider>
   );
-}
-
-/** Rules of one name differ in their labels. */
-function findRule({ groups }: RuleListing, labels: Labels): AlertRule | undefined {
-  const named = groups
-    .flatMap(({ rules }) => rules)
-    .filter((rule): rule is AlertRule => rule.type !== 'recording' && rule.name === labels['alertname']);
-  const hasLabels = (rule: AlertRule): boolean =>
-    Object.entries(rule.labels).every(([name, value]) => value.includes('{{') || labels[name] === value);
-  return named.find(hasLabels) ?? named[0];
 }

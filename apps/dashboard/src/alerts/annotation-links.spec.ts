@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { fillAnnotations, splitHostChartUrl, splitLinks } from './annotation-links.ts';
+import { splitHostChartUrl, splitLinks } from './annotation-links.ts';
 
 test.each([
   ['https://runbooks.example/a_(b)', ['https://runbooks.example/a_(b)']],
@@ -13,18 +13,6 @@ test.each([
   const parts = splitLinks(annotation);
   expect(parts.filter(({ isLink }) => isLink).map(({ text }) => text)).toEqual(links);
   expect(parts.map(({ text }) => text).join('')).toBe(annotation);
-});
-
-test('a past alert has the annotations that need only its labels', () => {
-  const templates = {
-    summary: '{{ $labels.instance }} is slow{{$labels.toString}}',
-    description: '{{ $labels.instance }} takes {{ $value }} s',
-    runbook_url: 'https://runbooks.example/slow',
-  };
-  expect(fillAnnotations(templates, { instance: 'db' })).toEqual({
-    summary: 'db is slow',
-    runbook_url: 'https://runbooks.example/slow',
-  });
 });
 
 test.each([

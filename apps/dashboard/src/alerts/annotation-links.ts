@@ -1,5 +1,4 @@
 /** Finds the links in annotations. Only http and https URLs are links, so a link cannot run a script. */
-import type { Labels } from '../chart/prometheus-api.ts';
 import type { ChartTopic } from '../host/chart-topics.ts';
 
 export interface TextPart {
@@ -11,7 +10,6 @@ export const CHART_URL = 'chart_url';
 export const RUNBOOK_NAMES = ['runbook_url', 'runbook'];
 /** Punctuation at the end belongs to the sentence. */
 const URL_IN_TEXT = /\b(https?:\/\/[^\s<>"|]*[^\s<>"|'.,;:!?)\]])/i;
-const LABEL_REFERENCE = /\{\{\s*(?:\$labels|\.Labels)\.(\w+)\s*\}\}/g;
 
 /** The link of built-in rules and {@link hostChartTemplate}. Without an external URL, it is a path. */
 const HOST_CHART_URL = /(\/hosts\/[^/?]*)(\?range=1h(?:&\S*)?)$/;
@@ -43,16 +41,4 @@ export function isWebUrl(text: string): boolean {
 export function splitLinks(annotation: string): TextPart[] {
   if (isWebUrl(annotation)) return [{ text: annotation, isLink: true }];
   return annotation.split(URL_IN_TEXT).map((text, at) => ({ text, isLink: at % 2 === 1 && isWebUrl(text) }));
-}
-
-/** Returns the annotations of a past alert. The history has no values, so other templates are left out. */
-export function fillAnnotations(templates: Labels, labels: Labels): Labels {
-  const fill = (template: string): string =>
-    template.replaceAll(LABEL_REFERENCE, (_, name: string) =>
-      Object.hasOwn(labels, name) ? (labels[name] ?? '') : '',
-    );
-  const simple = Object.entries(templates).filter(
-    ([, text]) => !text.replaceAll(LABEL_REFERENCE, '').includes('{{'),
-  );
-  return Object.fromEntries(simple.map(([name, template]) => [name, fill(template)]));
 }

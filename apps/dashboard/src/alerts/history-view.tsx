@@ -44,6 +44,9 @@ export function AlertHistoryView({ route }: { readonly route: AlertsRoute }): JS
       (host === undefined || hostOf(labels) === host) &&
       (matchers !== '' || hasWords(find, labelPairs(labels))),
   );
+  // The link of a period starts one margin before it, and its range may have later periods too.
+  const linkedStart = frozen ? frozen.start + MARGIN_SECONDS : Infinity;
+  const selected = periods.findLast(({ end }) => end > linkedStart) ?? periods[0];
   return (
     <main class="page" aria-busy={polled.loading}>
       <div class="page-head range-head">
@@ -64,8 +67,8 @@ export function AlertHistoryView({ route }: { readonly route: AlertsRoute }): JS
         )}
       </div>
       <QueryNotes polled={polled} warnings={history?.warnings ?? []} />
-      {matchers !== '' && periods[0] && (
-        <AlertDetails labels={periods[0].labels} firedAt={periods[0].start} route={route} />
+      {matchers !== '' && history && selected && (
+        <AlertDetails period={selected} stepSeconds={history.stepSeconds} route={route} />
       )}
       {history && <PeriodTable periods={periods} route={route} />}
       <DeliveryList />

@@ -40,6 +40,8 @@ export interface AlertRule {
   readonly samplesRead?: number;
 }
 
+export type ChartedRule = Pick<AlertRule, 'name' | 'query' | 'labels' | 'annotations'>;
+
 export interface RecordingRule extends Pick<
   AlertRule,
   'name' | 'key' | 'query' | 'labels' | 'health' | 'lastError' | 'evaluationTime' | 'samplesRead'

@@ -94,7 +94,7 @@ test("a message's link shows the chart and the history, beside the outcome of de
     .toMatch(/failed.*: HTTP status 410: channel_is_archived/);
   system.writeReceivers([CHAT, PROGRAM]);
   const history = await system.cli('alerts', 'history', 'instance=db-7:9100', '--start', 'now-1h');
-  expect(history.stdout).toMatch(/^\S+Z +firing +warning +Busy +db-7:9100\s+times are accurate to 15 s/m);
+  expect(history.stdout).toMatch(/^\S+Z +firing +warning +Busy +db-7:9100\s+times are accurate to 1 s/m);
 
   const page = await openPage();
   const [, link = ''] = /<([^|]+)\|Chart>/.exec(system.postedTo('chat')[0]?.['text'] as string) ?? [];

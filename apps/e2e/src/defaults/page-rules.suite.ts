@@ -284,6 +284,33 @@ test('a range that ends in the future is shown up to now, and names no time of a
   expect(await page.getByText('Paused at').count()).toBe(0);
 });
 
+test('a past alert keeps its threshold, text, host and length after its rule is changed and disabled', async () => {
+  const expression = 'label_replace(vector(9), "instance", "past-1", "", "")';
+  const rule = { expression: `${expression} > 5`, severity: 'info', summary: 'Queue is {{ $value }}' };
+  await showAlerts('Past', 'Past', rule);
+  const changed = {
+    expression: `${expression} > 20`,
+    severity: 'info',
+    summary: 'Changed',
+    intervalMs: 1_000,
+  };
+  await request(documentUrl('Past'), 'PUT', changed);
+  const history = () => request(`${system.url}api/v1/alerts/history?matchers=alertname="Past"`);
+  await expect.poll(history, WAIT).toMatchObject({ periods: [{ isFiring: false }], stepSeconds: 1 });
+  await request(documentUrl('Past'), 'PUT', { ...changed, disabled: true });
+  await page.goto(`${system.url}alerts/history?range=24h&find=Past`);
+  const period = page.locator('.period-table tbody tr');
+  expect(await period.locator('td').nth(1).textContent()).toMatch(/^\d+ s$/);
+  await period.getByRole('link').click();
+  const details = page.getByRole('region', { name: 'Selected alert' });
+  await details.getByText('Queue is 9').waitFor();
+  await details.getByRole('link', { name: 'past-1' }).waitFor();
+  await expect
+    .poll(() => legendOf(details.locator('section.chart')), WAIT)
+    .toEqual({ value: '9', threshold: '5' });
+  expect(await details.getByText('current rule').count()).toBe(0);
+});
+
 test('a description shows the text between backticks as code', async () => {
   const annotations = { description: 'Run `<b>df</b> -h` first.' };
   await showAlerts('Coded', 'Coded', { expression: 'vector(1)', severity: 'info', annotations });
@@ -389,7 +416,7 @@ test('restoring an earlier version leaves a disabled rule disabled', async () =>
   expect(await stored('Dormant')).toEqual({ ...value, disabled: true });
 });
 
-test('a filled form survives Escape, ×, an invalid field and a lost response', async () => {
+test('a filled form survives Back, Escape, ×, an invalid field and a lost response', async () => {
   const key = 'High_load.2';
   await request(documentUrl('High_load'), 'PUT', {
     name: 'High load',
@@ -399,10 +426,19 @@ test('a filled form survives Escape, ×, an invalid field and a lost response', 
   onTestFinished(async () => {
     for (const each of ['High_load', key]) await exchange(documentUrl(each), 'DELETE');
   });
-  await page.goto(`${system.url}alerts`);
+  await page.goto(system.url);
+  await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Alerts' }).click();
   await press('New rule');
   await dialog().getByLabel('Name').fill('High_load');
   // Playwright answers each question with Cancel.
+  await page.evaluate(
+    () =>
+      new Promise((resolve) => {
+        addEventListener('popstate', () => resolve(undefined));
+        history.back();
+      }),
+  );
+  expect(page.url()).toBe(`${system.url}alerts`);
   for (let presses = 0; presses < 3; presses++) await page.keyboard.press('Escape');
   await press('Close');
   await dialog().getByLabel('For', { exact: true }).fill('999w');

@@ -6,6 +6,9 @@ import {
   historyQuery,
   historyResponse,
   Parameters,
+  pastAlertQuery,
+  pastAlertResponse,
+  PastAlerts,
   previewAlert,
   previewBody,
   previewResponse,
@@ -13,6 +16,7 @@ import {
   QueryAdmission,
   readAlertHistory,
   type HistoryQuery,
+  type PastAlertQuery,
   type PreviewBody,
   type PreviewResponse,
   type QueryRange,
@@ -20,6 +24,8 @@ import {
 import { Clients } from '@ringwatch/service';
 import type { FastifyReply } from 'fastify';
 import { disconnectSignal } from '../client-signal.ts';
+import { ConfigSyncApi } from '../configuration/config-sync-api.ts';
+import { ruleDocumentsOf } from '../configuration/rule-documents.ts';
 import { Route } from '../route.ts';
 
 /** The routes about alerts that run range queries: the preview of a rule, and the history of alerts. */
@@ -29,6 +35,8 @@ export class AlertQueriesController {
     private readonly api: PrometheusApi,
     private readonly clients: Clients,
     private readonly admission: QueryAdmission,
+    private readonly pastAlerts: PastAlerts,
+    private readonly configSync: ConfigSyncApi,
   ) {}
 
   @Route({
@@ -62,6 +70,27 @@ export class AlertQueriesController {
     return this.admission.admit(reply.request.raw, () =>
       readAlertHistory(query, queryRange, Date.now() / 1_000),
     );
+  }
+
+  @Route({
+    get: 'alerts/history/details',
+    right: 'read',
+    id: 'getPastAlert',
+    summary: 'Returns the rule and the annotations that an alert had at a time',
+    query: pastAlertQuery,
+    response: pastAlertResponse,
+  })
+  details(@Query() query: PastAlertQuery, @Res({ passthrough: true }) reply: FastifyReply): Promise<object> {
+    const { raw, headers } = reply.request;
+    const signal = disconnectSignal(reply.raw);
+    const mayRead = this.clients.mayConfigure(headers, 'alert-rules:read');
+    const request = {
+      scope: this.clients.identify(headers)?.reads ?? HostScope.ALL,
+      signal,
+      queryRange: this.#queryRangeFor(reply, 'alerts/history/details'),
+      documents: mayRead ? ruleDocumentsOf(this.configSync, { headers, signal }) : undefined,
+    };
+    return this.admission.admit(raw, () => this.pastAlerts.read(query, request));
   }
 
   /** The queries have the caller's scope, and are cancelled when the caller disconnects. */

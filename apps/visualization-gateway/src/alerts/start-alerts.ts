@@ -11,7 +11,7 @@ import {
 import type { BrokerQueries } from '@ringwatch/broker-client';
 import { AlertClient, watchReceiverTests } from '@ringwatch/broker-client/internal';
 import { systemClock as clock, systemRandom as random } from '@ringwatch/kernel/system';
-import { DeliveriesApi, RulesApi, SilencesApi } from '@ringwatch/query-frontend';
+import { DeliveriesApi, PastAlerts, RulesApi, SilencesApi } from '@ringwatch/query-frontend';
 import { Receivers } from '@ringwatch/receivers';
 import { discoveryVariables, externalOf, publishNotifier, type ServiceProcess } from '@ringwatch/service';
 import { connectAlerts } from '../nest-connection.ts';
@@ -19,6 +19,7 @@ import type { AlertsConfig } from './alerts-config.ts';
 
 export interface AlertParts {
   readonly rules: RulesApi;
+  readonly past: PastAlerts;
   readonly silences: SilencesApi;
   readonly deliveries: DeliveriesApi;
   readonly client: AlertClient;
@@ -81,5 +82,6 @@ export async function startAlerts(
   if (evaluateRules) void watch.run(lifecycle.signal);
   const routes = new AlertRoutes({ ...config, ...external, notifier, clock });
   const rules = new RulesApi(brokers, evaluateRules ? watch : { statuses: [] }, index, routes);
-  return { rules, silences, deliveries: new DeliveriesApi(client, notifier), client, receivers };
+  const past = new PastAlerts(rules, external);
+  return { rules, past, silences, deliveries: new DeliveriesApi(client, notifier), client, receivers };
 }

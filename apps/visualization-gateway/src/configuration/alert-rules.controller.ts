@@ -10,20 +10,17 @@ import {
 } from '@ringwatch/alerting';
 import { Fault } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { ClientSignal } from '../client-signal.ts';
 import { Route } from '../route.ts';
 import * as schemas from './alert-rule-schemas.ts';
 import { ConfigSyncApi, type Caller, type DocumentWrite } from './config-sync-api.ts';
+import { FAMILY, ignoreNotFound, storedRule, storedRules } from './rule-documents.ts';
 
 type KeyPath = z.output<typeof schemas.keyPath>;
 type WriteResponse = z.output<typeof schemas.writeResponse>;
 
-const FAMILY = 'config/alert-rules';
 const RIGHT = 'configure:alert-rules';
-/** config-sync has validated the value. */
-const storedRule = z.object({ key: z.string(), version: z.string(), value: z.custom<RuleDocument>() });
-const storedRules = z.object({ documents: z.array(storedRule) });
 
 /** The built-in and the stored rules. Every write states the version that it replaces. */
 @Controller('api/v1/alert-rules')
@@ -152,10 +149,7 @@ export class AlertRulesController {
   }
 
   #find(key: string, caller: Caller): Promise<z.output<typeof storedRule> | undefined> {
-    return this.api.get(`${FAMILY}/${key}`, storedRule, caller).catch((error: unknown) => {
-      if (error instanceof Fault && error.code === 'not_found') return undefined;
-      throw error;
-    });
+    return this.api.get(`${FAMILY}/${key}`, storedRule, caller).catch(ignoreNotFound);
   }
 
   #write(key: string, verb: string, write: DocumentWrite, caller: Caller): Promise<WriteResponse> {

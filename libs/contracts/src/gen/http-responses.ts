@@ -2889,6 +2889,28 @@ export interface GatewayResponses {
     readonly stepSeconds: number;
     readonly warnings: ReadonlyArray<string>;
   };
+  readonly getPastAlert: {
+    /** Absent if no version of the rule is known */
+    readonly rule?: {
+      readonly name: string;
+      /** The key in alert-rules, if the rule can be edited */
+      readonly key?: string;
+      readonly query: string;
+      readonly duration: number;
+      readonly labels: {
+        readonly [key: string]: string;
+      };
+      readonly annotations: {
+        readonly [key: string]: string;
+      };
+    };
+    /** False if the rule is the current one, which may have changed */
+    readonly isPastRule: boolean;
+    /** With the values of that time */
+    readonly annotations: {
+      readonly [key: string]: string;
+    };
+  };
   readonly getAlertOverview: {
     /** As in Prometheus' /api/v1/rules */
     readonly groups: ReadonlyArray<{

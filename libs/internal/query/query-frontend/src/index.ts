@@ -15,9 +15,13 @@ export {
   historyQuery,
   historyResponse,
   type HistoryQuery,
+  pastAlertQuery,
+  pastAlertResponse,
+  type PastAlertQuery,
 } from './alerts/alert-schemas.ts';
 export { readAlertHistory } from './alerts/alert-history.ts';
 export { DeliveriesApi } from './alerts/deliveries-api.ts';
+export { PastAlerts, type RuleDocuments } from './alerts/past-alerts.ts';
 export { previewAlert, type QueryRange } from './alerts/preview-alert.ts';
 export {
   previewBody,

@@ -107,6 +107,31 @@ export const historyResponse = z.object({
 });
 export type HistoryResponse = z.output<typeof historyResponse>;
 
+export const pastAlertQuery = z.strictObject({
+  matchers: z
+    .string()
+    .meta({ description: 'The labels of the alert, such as alertname="Busy", instance="a"' }),
+  time: seconds.meta({ description: `A time at which it fired: ${TIME}` }),
+});
+export type PastAlertQuery = z.output<typeof pastAlertQuery>;
+
+const alertingRule = z.object({
+  ...rule.pick({ name: true, key: true, query: true }).shape,
+  duration: z.number(),
+  labels: texts,
+  annotations: texts,
+});
+export type AlertingRule = z.output<typeof alertingRule>;
+
+export const pastAlertResponse = z.object({
+  rule: alertingRule.optional().meta({ description: 'Absent if no version of the rule is known' }),
+  isPastRule: z
+    .boolean()
+    .meta({ description: 'False if the rule is the current one, which may have changed' }),
+  annotations: texts.meta({ description: 'With the values of that time' }),
+});
+export type PastAlertResponse = z.output<typeof pastAlertResponse>;
+
 export const deliveriesResponse = z.object({
   deliveries: z
     .array(

@@ -15,6 +15,7 @@ import { toFault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { brokerFault } from '../broker-fault.ts';
 import type { Parameters } from '../parameters.ts';
+import type { AlertingRule } from './alert-schemas.ts';
 import { createRuleSelection, type Group } from './rule-selection.ts';
 
 interface Listing {
@@ -59,6 +60,16 @@ export class RulesApi {
   /** The rules with alerts or errors, including silenced and recently resolved alerts. */
   overview(caller: Caller): Promise<Listing> {
     return this.#read(caller, { isOverview: true });
+  }
+
+  async listAlertingRules(caller: Caller): Promise<AlertingRule[]> {
+    const { groups } = await this.#read(caller, { omitsAlerts: true });
+    return groups
+      .flatMap(({ rules }) => rules)
+      .filter((rule): rule is AlertingRule => 'duration' in rule)
+      .map(({ name, key, query, duration, labels, annotations }) => {
+        return { name, key, query, duration, labels, annotations };
+      });
   }
 
   async #read(
