@@ -284,7 +284,7 @@ test('a range that ends in the future is shown up to now, and names no time of a
   expect(await page.getByText('Paused at').count()).toBe(0);
 });
 
-test('a past alert keeps its threshold, text, host and length after its rule is changed and disabled', async () => {
+test('a past alert keeps its threshold, text, host and length after its rule has changed', async () => {
   const expression = 'label_replace(vector(9), "instance", "past-1", "", "")';
   const rule = { expression: `${expression} > 5`, severity: 'info', summary: 'Queue is {{ $value }}' };
   await showAlerts('Past', 'Past', rule);

@@ -147,7 +147,7 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces', { timeout: 900
     await expect.poll(() => query(writes), SOON).toContain(joined.name);
   });
 
-  test("the host's page shows the faults, and a service and a container for as long as they run", async () => {
+  test("the host's page shows the faults, and a service and a container while they run", async () => {
     await expect.poll(listFaults, SOON).toContain('Failed unit: exhausted.service');
     await expect.poll(async () => (await listFaults()).join(), SOON).toContain('Restarting service: looping');
     await joined.asRoot(
