@@ -111,7 +111,7 @@ async function refinePeriods(
   return fineSeconds;
 }
 
-function toSelector(matchers: string): string {
+export function toSelector(matchers: string): string {
   const tests = matchers.trim() === '' ? [] : new LabelFilter(matchers).tests;
   const own = tests.map(
     ({ name, type, value }) => `, ${JSON.stringify(name)}${type}${JSON.stringify(value)}`,

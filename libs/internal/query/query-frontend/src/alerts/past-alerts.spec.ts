@@ -8,19 +8,23 @@ const documentOf = (threshold: number, more = {}) =>
 const CURRENT = { name: 'Queue', query: 'queue > 20', duration: 0, labels: {}, annotations: { summary } };
 const FIRST = { atMs: 10_000, value: documentOf(5) };
 
-/** The hosts `a` and `b` have the values 9,000 and 7. */
+/** The hosts `a` and `b` have the values 9,000 and 7. The last evaluation was at second 99.5. */
 function read(versions: readonly RuleVersion[] | undefined, { name = 'Queue', instance = 'a' } = {}) {
   const result = [
     { metric: { __name__: 'queue', instance: 'b' }, values: [[100, '7']] },
     { metric: { __name__: 'queue', instance: 'a' }, values: [[100, '9000']] },
   ];
+  const evaluation = [{ metric: {}, values: [[100, '99.5']] }];
   const value = versions?.[0]?.value;
   return new PastAlerts({ listAlertingRules: async () => [CURRENT] }, {}).read(
     { matchers: `alertname="${name}", instance="${instance}", severity="info"`, time: 100 },
     {
       scope: HostScope.ALL,
       signal: new AbortController().signal,
-      queryRange: async () => ({ data: { resultType: 'matrix', result } as never }),
+      queryRange: async (form) => {
+        const isTime = form.get('query')?.startsWith('timestamp(ALERTS');
+        return { data: { resultType: 'matrix', result: isTime ? evaluation : result } as never };
+      },
       documents: versions && {
         list: async () => (value === undefined ? [] : [{ key: name, value }]),
         readVersions: async () => versions,
@@ -31,6 +35,7 @@ function read(versions: readonly RuleVersion[] | undefined, { name = 'Queue', in
 
 test.each([
   ['edited', { atMs: 200_000, value: documentOf(20) }, 'Queue'],
+  ['edited just after its evaluation', { atMs: 99_800, value: documentOf(20) }, 'Queue'],
   ['disabled', { atMs: 200_000, value: documentOf(20, { disabled: true }) }, 'Queue'],
   ['renamed', { atMs: 200_000, value: documentOf(20, { name: 'Backlog' }) }, undefined],
   ['deleted', { atMs: 200_000 }, undefined],

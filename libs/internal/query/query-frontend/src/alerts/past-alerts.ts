@@ -13,6 +13,7 @@ import {
 import { toFault } from '@ringwatch/kernel';
 import { freeRuleKey, listSamples, seriesOfResult } from '@ringwatch/kernel/text';
 import { METRIC_NAME, parseSampleValue } from '@ringwatch/promql';
+import { toSelector } from './alert-history.ts';
 import type { AlertingRule, PastAlertQuery, PastAlertResponse } from './alert-schemas.ts';
 import type { QueryRange } from './preview-alert.ts';
 import type { Caller, RulesApi } from './rules-api.ts';
@@ -50,8 +51,12 @@ export class PastAlerts {
     private readonly external: External,
   ) {}
 
-  /** @throws {Fault} `invalid_argument` for invalid matchers. */
-  async read({ matchers, time }: PastAlertQuery, request: PastAlertRequest): Promise<PastAlertResponse> {
+  /** @throws {Fault} `invalid_argument` for invalid matchers; and query errors. */
+  async read(query: PastAlertQuery, request: PastAlertRequest): Promise<PastAlertResponse> {
+    const { matchers } = query;
+    // The value and the rule may have changed since the alert's last evaluation.
+    const [evaluated] = await queryAt(`timestamp(${toSelector(matchers)})`, query.time, request.queryRange);
+    const time = evaluated?.value ?? query.time;
     const { tests } = new LabelFilter(matchers);
     const labels = Object.fromEntries(tests.map(({ name, value }) => [name, value]));
     const { documents } = request;
