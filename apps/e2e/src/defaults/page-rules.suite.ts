@@ -304,7 +304,7 @@ test('a past alert keeps its threshold, text, host and length after its rule has
   await period.getByRole('link').click();
   const details = page.getByRole('region', { name: 'Selected alert' });
   await details.getByText('Queue is 9').waitFor();
-  await details.getByRole('link', { name: 'past-1' }).waitFor();
+  await details.getByRole('link', { name: 'past-1', exact: true }).waitFor();
   await expect
     .poll(() => legendOf(details.locator('section.chart')), WAIT)
     .toEqual({ value: '9', threshold: '5' });
