@@ -4,7 +4,7 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { promql } from '../alerts/instant-query.ts';
 import { launch, stopLaunchers } from '../launcher.ts';
 
@@ -21,7 +21,7 @@ let url: string;
 
 beforeAll(async () => {
   ({ url } = await launch());
-  await expect.poll(() => promql(url, 'program_cpu_ratio'), WAIT).not.toEqual([]);
+  await vi.waitFor(async () => expect(await promql(url, 'program_cpu_ratio')).not.toEqual([]), WAIT);
 });
 afterAll(stopLaunchers);
 
