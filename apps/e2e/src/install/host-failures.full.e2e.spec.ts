@@ -16,8 +16,6 @@ import { CAN_BUILD_MACHINES, Machines, type Machine } from './namespace-machines
 const SOON = { timeout: 180_000, interval: 3_000 };
 /** An alert keeps firing for three minutes, and `HostServiceRestarting` for five more. */
 const AFTER_RESTART_WINDOW = { timeout: 480_000, interval: 10_000 };
-/** The page lists a restart for 15 minutes. */
-const AFTER_RECENT_FAULTS = { timeout: 840_000, interval: 10_000 };
 const CONTAINER_ID = '5ca1ab1e'.repeat(8);
 const RINGWATCH = `node ${quoteShell(appMain('cli'))}`;
 /** As in a container, the agent finds the machine's `/run` only below the host root. */
@@ -178,7 +176,7 @@ describe.skipIf(!CAN_BUILD_MACHINES)('on machines in namespaces', { timeout: 900
   });
 
   test("the faults leave the host's page", async () => {
-    await expect.poll(async () => (await listFaults()).join(), AFTER_RECENT_FAULTS).not.toContain('.service');
+    await expect.poll(async () => (await listFaults()).join(), SOON).not.toContain('.service');
     expect(await listRows()).toContain('ringwatch-agent');
   });
 });
