@@ -89,7 +89,7 @@ function findViolation(subject: typeof partition, seed: number): string | undefi
       second += 10;
       const report = { second, env: isFirst || seed % 2 === 0 ? env : undefined };
       sent.push(report);
-      if (isDelayed && seed % 2 === 0) delayed.push(report);
+      if (isDelayed) delayed.push(report);
       else send(report);
     }
     if (below(4) === 0) for (const report of delayed.splice(0)) send(report);
@@ -130,6 +130,21 @@ test.each([
     wrong,
   ]);
   expect(Array.from({ length: 40 }, (_, seed) => findViolation(subject, seed)).join()).toContain(symptom);
+});
+
+test('late labels last until the next report that has labels, also after a restart', () => {
+  const bench = new Bench();
+  const labels = new Map([
+    [0, { env: 'a' }],
+    [100, { env: 'a' }],
+  ]);
+  for (let second = 0; second <= 120; second += 10)
+    if (second !== 30 && second !== 60) bench.report(second, 10_000, labels.get(second));
+  bench.restart();
+  bench.report(60, 10_000, { env: 'c' });
+  bench.report(30, 10_000, { env: 'b' });
+  const envs = [20, 30, 50, 60, 90, 100].map((second) => bench.labelsAt(second)?.['env']);
+  expect(envs.join('')).toBe('abbcca');
 });
 
 describe('an interval that reports do not state', () => {

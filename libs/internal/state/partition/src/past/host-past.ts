@@ -8,7 +8,7 @@
  * Tested against a model in host-past.spec.ts.
  */
 import type { Labels } from '@ringwatch/metrics';
-import { LabelPeriods, type LabelPeriod } from './label-periods.ts';
+import { LabelPeriods, type LabelGap, type LabelPeriod } from './label-periods.ts';
 import { findRun, ReportRuns, RUNS_MAX, type Run } from './report-runs.ts';
 
 /** All times are Unix milliseconds, and all lists ascend. */
@@ -22,6 +22,7 @@ export interface PastTimes {
 /** The form in a snapshot. */
 export interface SavedPast extends PastTimes, Pick<HostPast, 'isDormant' | 'stored'> {
   readonly recentMs: readonly number[];
+  readonly labelGaps?: readonly LabelGap[];
 }
 
 export interface PastReport {
@@ -44,7 +45,7 @@ export class HostPast {
 
   static restore(saved: SavedPast): HostPast {
     const past = Object.assign(new HostPast(), { isDormant: saved.isDormant, stored: saved.stored });
-    past.#periods = new LabelPeriods([...saved.periods]);
+    past.#periods = new LabelPeriods([...saved.periods], saved.labelGaps);
     past.#runs = new ReportRuns([...saved.runs], [...saved.recentMs]);
     past.#endsMs = saved.endsMs;
     return past;
@@ -72,7 +73,10 @@ export class HostPast {
   }
 
   save(): SavedPast {
-    return { ...this.times, recentMs: this.#runs.recentMs, isDormant: this.isDormant, stored: this.stored };
+    const { isDormant, stored } = this;
+    const { gaps } = this.#periods;
+    const labelGaps = gaps.length > 0 && { labelGaps: gaps };
+    return { ...this.times, recentMs: this.#runs.recentMs, ...labelGaps, isDormant, stored };
   }
 
   /** Hot path. @param findLoggedMs returns the time of the next report in the log, or Infinity. */
@@ -80,15 +84,16 @@ export class HostPast {
     const runs = this.#runs;
     const findNextMs = (): number =>
       Math.min(findLoggedMs(), runs.all[findRun(runs.all, timeMs) + 1]?.firstMs ?? Infinity);
-    if (labels !== undefined) this.#periods.addReport(timeMs, labels, findNextMs);
+    const latestMs = runs.all.at(-1)?.lastMs ?? -Infinity;
+    if (labels !== undefined) this.#periods.addReport(timeMs, labels, findNextMs, latestMs);
     runs.addReport(timeMs, intervalMs, hasUp);
   }
 
-  /** Adds the labels of a report, unless its time lies between two reports that had the same labels. */
+  /** Adds the labels of a report, unless a report of its time may have had labels already. */
   addMissingLabels(timeMs: number, labels: Labels): void {
     const period = this.#periods.all.findLast(({ fromMs }) => fromMs <= timeMs);
-    if (period === undefined || period.untilMs < timeMs)
-      this.#periods.addReport(timeMs, labels, () => Infinity);
+    if (period === undefined || period.untilMs < timeMs || this.#periods.findGap(timeMs) !== undefined)
+      this.#periods.addReport(timeMs, labels, () => Infinity, Infinity);
   }
 
   /** Whether the time lies between two reports of one run. */

@@ -15,29 +15,67 @@ export interface LabelPeriod {
   labels: Labels;
 }
 
+/** The times of two reports with the same labels, between which the reports had none. */
+export type LabelGap = readonly [afterMs: number, beforeMs: number];
+
+const GAPS_MAX = 100;
+
 const characterCounts = new WeakMap<Labels, number>();
 
 export class LabelPeriods {
   /** Counts the changes of the labels of any time. */
   changes = 0;
 
-  constructor(public all: LabelPeriod[] = []) {}
+  /** @param gaps the latest ones. A late report with other labels lasts until the end of its gap. */
+  constructor(
+    public all: LabelPeriod[] = [],
+    public gaps: readonly LabelGap[] = [],
+  ) {}
 
-  /** Hot path. @param findNextMs returns the time of the host's next report. */
-  addReport(timeMs: number, labels: Labels, findNextMs: () => number): void {
-    const period = this.all.findLast(({ fromMs }) => fromMs <= timeMs);
+  /**
+   * Hot path.
+   * @param findNextMs returns the time of the host's next report.
+   * @param latestMs the time of the host's latest report so far.
+   */
+  addReport(timeMs: number, labels: Labels, findNextMs: () => number, latestMs: number): void {
+    const at = this.all.findLastIndex(({ fromMs }) => fromMs <= timeMs);
+    const period = this.all[at];
+    const isAfter = period === undefined || period.untilMs < timeMs;
+    const gap = isAfter ? undefined : this.#splitGap(timeMs);
     if (period !== undefined && sameLabels(period.labels, labels)) {
+      if (isAfter && period.untilMs < latestMs) this.#addGaps([period.untilMs, timeMs]);
       period.untilMs = Math.max(period.untilMs, timeMs);
       // The next comparison then finds the same object.
       period.labels = labels;
       return;
     }
     const added = { fromMs: timeMs, untilMs: timeMs, labels };
-    if (period === undefined || period.untilMs < timeMs) return this.add([added]);
+    if (isAfter) {
+      const next = this.all[at + 1];
+      if (next !== undefined && sameLabels(next.labels, labels)) this.#addGaps([timeMs, next.fromMs]);
+      return this.add([added]);
+    }
     // The first report of a timestamp wins.
     if (timeMs === period.fromMs || timeMs === period.untilMs) return;
-    const resumedMs = Math.min(findNextMs(), period.untilMs);
-    this.add([added, { ...period, fromMs: resumedMs }]);
+    const [untilMs, resumedMs] = gap ?? [period.fromMs, Math.min(findNextMs(), period.untilMs)];
+    this.add([{ ...period, untilMs }, added, { ...period, fromMs: resumedMs }]);
+  }
+
+  findGap(timeMs: number): LabelGap | undefined {
+    return this.gaps.find(([afterMs, beforeMs]) => afterMs < timeMs && timeMs < beforeMs);
+  }
+
+  /** Notes a report with labels. @returns the gap that it has divided. */
+  #splitGap(timeMs: number): LabelGap | undefined {
+    const gap = this.findGap(timeMs);
+    if (gap === undefined) return undefined;
+    this.gaps = this.gaps.filter((other) => other !== gap);
+    this.#addGaps([gap[0], timeMs], [timeMs, gap[1]]);
+    return gap;
+  }
+
+  #addGaps(...gaps: LabelGap[]): void {
+    this.gaps = [...this.gaps, ...gaps].slice(-GAPS_MAX);
   }
 
   /** Adds the periods as their first and last reports would. */
