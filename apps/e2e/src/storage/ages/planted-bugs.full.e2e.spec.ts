@@ -54,6 +54,24 @@ const BUGS: readonly Bug[] = [
     replace: 'true',
     expected: /age "head".*\nup .*instance="unstated"/s,
   },
+  {
+    title: 'a program does not end within condensed samples',
+    find: 'condensed === void 0 ? [series] : [...condensed, series].filter',
+    replace: 'true ? [series] : [...condensed, series].filter',
+    expected: /age "(head|windows|blocks with minute rollups)".*\nprogram_resident_bytes /s,
+  },
+  {
+    title: 'a restore omits the pasts',
+    find: 'host.past.merge(restored);',
+    replace: '',
+    expected: /age "restored"/,
+  },
+  {
+    title: 'a rollup gets all labels that its host has had',
+    find: 'cutRollup(rollup, span))',
+    replace: '[rollup])',
+    expected: /age "expired".*\nload1 /s,
+  },
 ];
 
 afterEach(async () => {
