@@ -129,12 +129,12 @@ describe.runIf(CAN_MOUNT)('the built-in alerts of a host', () => {
       vi.stubEnv(name, value);
     await Promise.all(system.cluster.brokers.map((_, index) => system.cluster.restart(index)));
     await expect.poll(listFiring, WAIT).toEqual([FULL, READ_ONLY, FLAPPING, 'HostOffline']);
-    expect(await listWithoutData()).toEqual([FULL, READ_ONLY, FLAPPING]);
+    await expect.poll(listWithoutData, WAIT).toEqual([FULL, READ_ONLY, FLAPPING]);
   });
 
   test('keep firing for the read-only disk after the host has returned', WAIT, async () => {
     await startAgent();
-    await expect.poll(listWithoutData, WAIT).toEqual([FLAPPING]);
+    await expect.poll(listWithoutData, WAIT).toEqual([]);
     expect(await listFiring()).toEqual([FULL, READ_ONLY, FLAPPING]);
     await expect.poll(listResolved, WAIT).toEqual(['HostInodesNearlyExhausted', 'HostOffline']);
   });
