@@ -37,6 +37,10 @@ const DIFFERENCES_SHOWN = 8;
 /** The store maintains its blocks at this interval. */
 const MAINTENANCE_MS = 10_000;
 const SEALED_MS = SECOND.endMs + 5 * HOUR_MS;
+const SECOND_HOURS: RangeMs = {
+  startMs: Math.floor(SECOND.startMs / HOUR_MS) * HOUR_MS,
+  endMs: Math.ceil(SECOND.endMs / HOUR_MS) * HOUR_MS,
+};
 const EXPIRED_MS = SECOND.endMs + 20 * DAY_MS;
 
 export interface TrialOptions extends Pick<BackupSystemOptions, 'store' | 'main'> {
@@ -128,6 +132,7 @@ export class AgesTrial {
     await this.#checkRestored();
     await source.awaitEmptyLog(this.#clock);
     if (hasBlocks) await this.#checkAge('blocks, with late reports', ['blocks', 'rollupMinutes'], maintain);
+    else await source.awaitSummaries(SECOND_HOURS);
     await this.#clock.leapTo(EXPIRED_MS);
     await this.#checkExpired();
   }
@@ -200,7 +205,8 @@ export class AgesTrial {
       ...(await toChecks(model, listCoarseAfterExpiry(), compareWithinAnHour)),
       ...KNOWN_ANSWERS.filter(({ outlivesSamples }) => outlivesSamples).map(toKnownCheck),
     ];
-    const tiers = this.#options.store === 'embedded' ? ['blocks', 'rollupHours'] : ['rollupHours'];
+    // The clock of Redis does not leap, so it still has the chunks.
+    const tiers = [this.#options.store === 'embedded' ? 'blocks' : 'chunks', 'rollupHours'];
     await this.#checkUntilServed('expired', this.#source, checks, { tiers });
   }
 

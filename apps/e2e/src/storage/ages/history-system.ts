@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { BrokerQueries } from '@ringwatch/broker-client';
 import { onTestFinished, vi } from 'vitest';
 import { FLUSH_LEAP_MS } from '../../ageing/aged-system.ts';
+import type { RangeMs } from '../../ageing/fleet-model.ts';
 import { LeapingClock } from '../../ageing/leaping-clock.ts';
 import { clientCredentials } from '../../client-credentials.ts';
 import { request } from '../../json-request.ts';
@@ -98,6 +99,25 @@ export class HistorySystem {
     }
   }
 
+  /** Waits until a range of whole hours needs no report, because its late reports are summarised too. */
+  async awaitSummaries({ startMs, endMs }: RangeMs): Promise<void> {
+    const queries = this.#connect();
+    const range = { start: startMs / 1_000, end: endMs / 1_000 };
+    const query = {
+      metric: 'load1',
+      range,
+      stepSeconds: 3_600,
+      function: 'avg',
+      together: 'sum',
+      labels: {},
+    };
+    const isSummarised = async (): Promise<boolean> => {
+      const { explanation = '' } = await queries.aggregateHosts({ ...query, explain: true });
+      return (JSON.parse(explanation) as { samples: number }).samples === 0;
+    };
+    await until('the summaries', isSummarised, { intervalMs: 500 }).finally(() => queries.close());
+  }
+
   /** Queries then read the raw blocks, until the broker has built the minute blocks again. */
   emptyMinuteBlocks(): void {
     const folder = join(this.system.cluster.folderOf(0), 'store/blocks');
@@ -105,11 +125,12 @@ export class HistorySystem {
       if (name.includes('/minute_') && name.endsWith('.block')) truncateSync(join(folder, name));
   }
 
+  #connect(): BrokerQueries {
+    return new BrokerQueries({ brokers: [this.system.first.grpc], credentials: clientCredentials() });
+  }
+
   async #retire({ hostId, timeMs }: HostEvent): Promise<void> {
-    const queries = new BrokerQueries({
-      brokers: [this.system.first.grpc],
-      credentials: clientCredentials(),
-    });
+    const queries = this.#connect();
     await queries.retireSelf({ hostId, stoppedMs: timeMs }).finally(() => queries.close());
   }
 }
