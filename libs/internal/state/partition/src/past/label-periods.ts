@@ -26,7 +26,7 @@ export class LabelPeriods {
   /** Counts the changes of the labels of any time. */
   changes = 0;
 
-  /** @param gaps the latest ones. A late report with other labels lasts until the end of its gap. */
+  /** @param gaps the most recent gaps. A late change of labels lasts until the end of its gap. */
   constructor(
     public all: LabelPeriod[] = [],
     public gaps: readonly LabelGap[] = [],
