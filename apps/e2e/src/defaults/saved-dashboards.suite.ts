@@ -1,7 +1,6 @@
 /** The routes and commands of saved dashboards. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -61,14 +60,8 @@ test('only one of two concurrent edits is saved, and the history keeps a deleted
 
 test('300 viewers open a dashboard at once', async () => {
   await save('popular', 'Popular');
-  // On a busy machine, so many calls of fetch send their headers too long after they have connected.
-  const read = () =>
-    new Promise((resolve, reject) => {
-      get(`${api}/dashboards/popular`, { agent: false }, (response) => {
-        resolve(response.resume().statusCode);
-      }).on('error', reject);
-    });
-  expect(new Set(await Promise.all(Array.from({ length: 300 }, read)))).toEqual(new Set([200]));
+  const reads = await Promise.all(Array.from({ length: 300 }, () => exchange(`${api}/dashboards/popular`)));
+  expect(new Set(reads.map(({ status }) => status))).toEqual(new Set([200]));
   for (const path of ['dashboards', 'dashboards/popular.v2'])
     expect(await (await fetch(system.url + path)).text()).toContain('<html');
 });

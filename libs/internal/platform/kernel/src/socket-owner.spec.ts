@@ -1,9 +1,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { endianness, networkInterfaces } from 'node:os';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { findPeerUid, hasSocketOwners, isOtherUserSocket, isOwnerSocket } from './socket-owner.ts';
+
+vi.mock('node:fs', { spy: true });
 
 const NOBODY = 65_534;
 const hasIpv6 = Object.values(networkInterfaces()).some((all) =>
@@ -31,6 +34,15 @@ describe.runIf(hasSocketOwners())('on real connections', () => {
     const socket = await accept(host, (port) => connect(port, target).resume());
     expect(isOwnerSocket(socket)).toBe(true);
     expect(isOtherUserSocket(socket)).toBe(false);
+  });
+
+  test('a burst of connections shares a reading of the tables', async () => {
+    const dial = () => accept('127.0.0.1', (port) => connect(port, '127.0.0.1').resume());
+    const sockets = await Promise.all(Array.from({ length: 50 }, dial));
+    vi.mocked(readFileSync).mockClear();
+    expect(sockets.filter(isOwnerSocket)).toHaveLength(50);
+    // A reading can skip a row while other programs close sockets.
+    expect(vi.mocked(readFileSync).mock.calls.length).toBeLessThan(10);
   });
 
   test('a client that has closed its socket is not the owner', async () => {

@@ -4,6 +4,7 @@
  *
  * 1. Both ends must be established. The kernel lists a closed socket with user 0 and without an inode.
  * 2. The accepting end must be this very socket, because a later connection may reuse its addresses.
+ * 3. Reading a table blocks for about 6 ms, so the connections of one turn of the event loop share a reading.
  */
 import { existsSync, fstatSync, readFileSync } from 'node:fs';
 import { SocketAddress, type Socket } from 'node:net';
@@ -13,7 +14,9 @@ import { isLoopback } from './address.ts';
 /** The gRPC metadata key with which a process without a certificate declares that it is part of ringwatch. */
 export const MEMBER_METADATA = 'ringwatch-member';
 
-const TABLES = ['/proc/net/tcp', '/proc/net/tcp6'];
+const IPV4_TABLE = '/proc/net/tcp';
+const IPV6_TABLE = '/proc/net/tcp6';
+const TABLES = [IPV4_TABLE, IPV6_TABLE];
 const ESTABLISHED = '01';
 const ROOT_UID = 0;
 const MAPPED_PREFIX = /^::ffff:(?=\d+\.)/;
@@ -27,6 +30,8 @@ export interface AcceptedConnection extends Pick<
 }
 
 const peerUids = new WeakMap<Socket, number | undefined>();
+/** The latest reading of this turn. It is not kept longer, because the kernel reuses inodes. */
+let recentTables = '';
 
 /** Whether this system can identify the user of a connection. */
 export function hasSocketOwners(): boolean {
@@ -55,12 +60,20 @@ function readPeerUid(socket: Socket): number | undefined {
   const { fd = -1 } = (socket as { readonly _handle?: { readonly fd?: number } | null })._handle ?? {};
   if (fd < 0 || !isToLoopback(socket)) return undefined;
   const connection = { localAddress, localPort, remoteAddress, remotePort, inode: fstatSync(fd).ino };
-  // A table is read in pages, so a row is skipped if its neighbour closes between two of them.
-  return findPeerUid(readTables(), connection) ?? findPeerUid(readTables(), connection);
+  const find = (tables: string): number | undefined => findPeerUid(tables, connection);
+  return (
+    find(recentTables) ??
+    find(readTables([localAddress?.includes(':') ? IPV6_TABLE : IPV4_TABLE])) ??
+    find(readTables(TABLES)) ??
+    // A table is read in pages, so a row is skipped if its neighbour closes between two of them.
+    find(readTables(TABLES))
+  );
 }
 
-function readTables(): string {
-  return TABLES.map((path) => (existsSync(path) ? readFileSync(path, 'latin1') : '')).join('');
+function readTables(paths: readonly string[]): string {
+  recentTables = paths.map((path) => (existsSync(path) ? readFileSync(path, 'latin1') : '')).join('');
+  setImmediate(() => (recentTables = ''));
+  return recentTables;
 }
 
 /** Returns the user id of the connecting end. @param tables the text of `/proc/net/tcp` and `tcp6`. */
