@@ -46,6 +46,16 @@ export function coveredUntilMs({ lastMs, isWholeHour }: Rollup): number {
   return isWholeHour ? hourStartMs(lastMs) + HOUR_MS - 1 : lastMs;
 }
 
+/** Widens the estimated times of `placed` to the samples that `whole` has, so that these count only once. */
+export function coverSamples(placed: Rollup, whole: Rollup, timestamps: Float64Array): Rollup {
+  if (placed === whole) return placed;
+  const from = firstAbove(timestamps, coveredFromMs(whole) - 1);
+  const to = firstAbove(timestamps, coveredUntilMs(whole));
+  if (from === to) return placed;
+  const firstMs = Math.min(placed.firstMs, timestamps[from] as number);
+  return { ...placed, firstMs, lastMs: Math.max(placed.lastMs, timestamps[to - 1] as number) };
+}
+
 /** Omits the rollups of the ranges that prefer samples, where the series has these samples. */
 export function neededRollups({ timestamps, rolled }: RolledSeries): readonly Rollup[] {
   const { rollups = [], expired = [] } = rolled ?? {};

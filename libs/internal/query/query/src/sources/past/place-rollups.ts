@@ -5,7 +5,7 @@
 import { findRun, type Run } from '@ringwatch/partition';
 import { HOUR_MS, hourStartMs, type Rollup } from '@ringwatch/samples';
 import type { Past } from '../../model/past.ts';
-import type { KeyedSeries } from '../../model/rolled-series.ts';
+import { coverSamples, type KeyedSeries } from '../../model/rolled-series.ts';
 import { sourceOf } from './series-ends.ts';
 
 export function placeRollups(series: KeyedSeries, { runs }: Past): KeyedSeries {
@@ -14,7 +14,7 @@ export function placeRollups(series: KeyedSeries, { runs }: Past): KeyedSeries {
   const hours = new Set(rolled.rollups.map(({ firstMs }) => hourStartMs(firstMs)));
   if (timestamps.length > 0) hours.add(hourStartMs(timestamps[0] as number));
   const hasSubject = sourceOf(series) !== undefined;
-  const rollups = rolled.rollups.map((rollup): Rollup => {
+  const place = (rollup: Rollup): Rollup => {
     const hourMs = hourStartMs(rollup.firstMs);
     const reported = findReported(runs, hourMs);
     if (reported === undefined || rollup.isWholeHour !== true) return rollup;
@@ -29,7 +29,8 @@ export function placeRollups(series: KeyedSeries, { runs }: Past): KeyedSeries {
     }
     if (lastMs - firstMs >= HOUR_MS - 2 * intervalMs) return rollup;
     return { ...placed, firstMs: rollup.count > 1 ? firstMs : lastMs, lastMs };
-  });
+  };
+  const rollups = rolled.rollups.map((rollup) => coverSamples(place(rollup), rollup, timestamps));
   return { ...series, rolled: { ...rolled, rollups } };
 }
 

@@ -4,7 +4,7 @@ import { mergeSeries, type Rollup } from '@ringwatch/samples';
 import type { TimeSpan } from '@ringwatch/series-index';
 import { parseStoredKey, seriesLabels } from '../../model/host-labels.ts';
 import type { LabelSpan } from '../../model/past.ts';
-import type { KeyedSeries } from '../../model/rolled-series.ts';
+import { coverSamples, type KeyedSeries } from '../../model/rolled-series.ts';
 import { addMarkers } from './series-ends.ts';
 
 /**
@@ -29,8 +29,10 @@ export function splitSeries(
       const times = timestamps.subarray(...rows);
       return { key, timestamps: times, values: values.subarray(...rows), stale: stale?.subarray(...rows) };
     });
-    const rollups = open.flatMap(
-      (span) => rolled?.rollups.flatMap((rollup) => cutRollup(rollup, span)) ?? [],
+    const rollups = parts.flatMap((part, i) =>
+      (rolled?.rollups ?? []).flatMap((rollup) =>
+        cutRollup(rollup, open[i] as TimeSpan).map((cut) => coverSamples(cut, rollup, part.timestamps)),
+      ),
     );
     const samples = mergeSeries(parts);
     if (rollups.length === 0 && samples.values.every(Number.isNaN)) return [];
