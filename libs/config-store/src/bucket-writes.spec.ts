@@ -1,7 +1,7 @@
 import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { expect, onTestFinished, test } from 'vitest';
 import { ConfigWriter } from './config-writer.ts';
-import { isCopied } from './families.ts';
+import { RINGWATCH } from './ringwatch-namespace.ts';
 import { SourceOfTruth } from './source-of-truth.ts';
 
 const S3 = { kind: 's3', endpoint: 'http://127.0.0.1:8333', bucket: 'history' } as const;
@@ -40,7 +40,7 @@ test('a plan writes a bucket between its cluster and its route, and deletes in r
   expect(changes.map(({ family }) => family)).toEqual(families.toReversed());
   await writer.apply({ changes });
   expect(await writer.history('buckets', 'cold')).toHaveLength(1);
-  expect(isCopied('buckets')).toBe(true);
+  expect(RINGWATCH.isCopied('buckets')).toBe(true);
   const pruned = await writer.plan({ documents: [], prune: families, force: true });
   expect(pruned.changes.map(({ family }) => family)).toEqual(families);
 });

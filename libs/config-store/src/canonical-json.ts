@@ -4,8 +4,8 @@
  *
  * 1. Distinct values have distinct texts: 1 differs from "1" and [] from {}, and a key is never mistaken for
  * a value.
- * 2. Values that JSON cannot represent (undefined, NaN, functions) are rejected, never dropped or turned into
- * null.
+ * 2. Values that JSON cannot represent (undefined, NaN, functions, a Date, a Map) are rejected, never
+ * dropped or turned into null.
  */
 import { createHash } from 'node:crypto';
 import { Fault } from '@ringwatch/kernel';
@@ -42,6 +42,8 @@ function textOf(value: unknown, depth: number): string {
 }
 
 function objectText(value: Readonly<Record<string, unknown>>, depth: number): string {
+  const type = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  if (type !== 'Object') throw refused(`it holds a value of type ${type}`);
   const fields = Object.keys(value)
     .sort()
     .map((key) => {

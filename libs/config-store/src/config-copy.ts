@@ -7,10 +7,12 @@
  *
  * Tested by libs/config-store/src/config-copy.suite.ts.
  */
+import { Fault } from '@ringwatch/kernel';
 import type { ConfigMessage, FenceOutcome } from '@ringwatch/redis-keyspace';
 import { hashOf } from './canonical-json.ts';
 import type { ConfigDocument } from './document.ts';
-import { isQueryFamily, type Family } from './families.ts';
+import { isQueryFamily } from './families.ts';
+import type { Namespace } from './namespace.ts';
 import { compareVersions, NO_VERSION } from './version.ts';
 
 export interface CopyListener {
@@ -31,13 +33,15 @@ export interface CopyState {
 }
 
 export interface ConfigCopy {
+  /** The prefix of its keys, or '' for none. Absent if it shares its storage with no other copy. */
+  readonly prefix?: string;
   /** Applies one document. @throws {Fault} `unavailable` while the copy cannot be reached. */
   apply(document: ConfigDocument): Promise<FenceOutcome>;
   /**
    * Returns all documents of a family, including tombstones. An invalid version becomes {@link NO_VERSION}.
    * @throws {Fault} `unavailable` while the copy cannot be reached.
    */
-  read(family: Family): Promise<readonly ConfigDocument[]>;
+  read(family: string): Promise<readonly ConfigDocument[]>;
   /**
    * Purges a tombstone, unless it has changed. Subscribers are not notified.
    * @throws {Fault} `unavailable` while the copy cannot be reached.
@@ -46,11 +50,23 @@ export interface ConfigCopy {
   /** Calls the listener until the returned function is called. */
   subscribe(listener: CopyListener): () => void;
   /** Like `read`, for those of `keys` that exist. Without it, a notification reads the whole family. */
-  readDocuments?(family: Family, keys: readonly string[]): Promise<readonly ConfigDocument[]>;
+  readDocuments?(family: string, keys: readonly string[]): Promise<readonly ConfigDocument[]>;
   /** Without it, every family is read every 5 s, and `redis-first` has no effect. */
   readState?(): Promise<CopyState>;
   /** Stores the relay's confirmation. */
   confirm?(confirmation: string): Promise<void>;
+}
+
+/**
+ * Two namespaces in one copy would overwrite each other's confirmations, and their families of the same name.
+ * @throws {Fault} `invalid_argument`, reason `namespace_invalid`.
+ */
+export function checkCopyPrefix({ redisPrefix }: Namespace, copy: ConfigCopy | undefined): void {
+  if (redisPrefix === undefined || copy?.prefix === undefined || copy.prefix === redisPrefix) return;
+  const detail =
+    `cannot use a Redis copy with the prefix "${copy.prefix}" for the namespace ${redisPrefix}; ` +
+    `create it with new RedisCopy({ url, prefix: '${redisPrefix}' })`;
+  throw new Fault('invalid_argument', detail, { reason: 'namespace_invalid' });
 }
 
 /** The implementation in memory. `down` simulates an outage. */
@@ -93,12 +109,12 @@ export class MemoryCopy implements ConfigCopy {
     return 'applied';
   }
 
-  async read(family: Family): Promise<readonly ConfigDocument[]> {
+  async read(family: string): Promise<readonly ConfigDocument[]> {
     if (this.#fault !== undefined) throw this.#fault;
     return [...this.#documents.values()].filter((document) => document.family === family);
   }
 
-  async readDocuments(family: Family, keys: readonly string[]): Promise<readonly ConfigDocument[]> {
+  async readDocuments(family: string, keys: readonly string[]): Promise<readonly ConfigDocument[]> {
     if (this.#fault !== undefined) throw this.#fault;
     return keys.flatMap((key) => this.#documents.get(`${family}/${key}`) ?? []);
   }
@@ -127,14 +143,14 @@ export class MemoryCopy implements ConfigCopy {
   }
 
   /** Makes a document's version invalid. */
-  garble(family: Family, key: string): void {
+  garble(family: string, key: string): void {
     const id = `${family}/${key}`;
     const stored = this.#documents.get(id);
     if (stored !== undefined) this.#documents.set(id, { ...stored, version: NO_VERSION });
   }
 
   /** Changes a document's content without its version, as a manual edit would. */
-  tamper(family: Family, key: string, text: string): void {
+  tamper(family: string, key: string, text: string): void {
     const id = `${family}/${key}`;
     const stored = this.#documents.get(id);
     if (stored !== undefined) this.#documents.set(id, { ...stored, text, hash: hashOf(text) });

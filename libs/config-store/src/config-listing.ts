@@ -7,24 +7,23 @@
  */
 import type { KvListing, KvStore } from '@ringwatch/consul-client';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { CONFIG_PREFIX, kvKeyOf, META_KEY } from './document.ts';
-import { ACCESS_KEY, FAMILIES, SETTINGS_KEY } from './families.ts';
 import { withoutFolders } from './layout.ts';
+import type { Namespace, NamespaceKv } from './namespace.ts';
 
 /** Limit of direct reads per listing for keys that the previous listing had. */
 const VANISHED_PROBES_MAX = 8;
 
 /** Returns a `list` for one prefix that throws `permission_denied` when a key is hidden. */
 export function verifiedListing(
-  kv: KvStore,
+  { kv, namespace }: NamespaceKv,
   defaults: { minTimeoutMs?: number } = {},
 ): Pick<KvStore, 'list'> {
   let previous: readonly string[] = [];
   return {
     list: async (prefix, options) => {
       const listing = withoutFolders(await kv.list(prefix, { ...defaults, ...options }));
-      const probes = keysToProbe(listing, previous).filter((key) => key.startsWith(prefix));
-      await Promise.all(probes.map((key) => checkReadable(kv, key, options?.signal)));
+      const probes = keysToProbe(namespace, listing, previous).filter((key) => key.startsWith(prefix));
+      await Promise.all(probes.map((key) => checkReadable({ kv, namespace }, key, options?.signal)));
       previous = listing.entries.map(({ key }) => key);
       return listing;
     },
@@ -32,24 +31,36 @@ export function verifiedListing(
 }
 
 /** The absent ones of: the keys with fixed names, one key per family, and the previous listing's keys. */
-function keysToProbe({ entries }: KvListing, previous: readonly string[]): readonly string[] {
+function keysToProbe(
+  namespace: Namespace,
+  { entries }: KvListing,
+  previous: readonly string[],
+): readonly string[] {
   const listed = new Set(entries.map(({ key }) => key));
-  const fixed = [META_KEY, kvKeyOf('access', ACCESS_KEY), kvKeyOf('brokers', SETTINGS_KEY)];
-  const covered = [...listed, ...fixed];
-  const folders = FAMILIES.map((family) => kvKeyOf(family, '')).filter(
-    (folder) => !covered.some((key) => key.startsWith(folder)),
+  const definitions = namespace.sharedFamilies.map((family) => namespace.definitionOf(family));
+  const onlyKeys = definitions.flatMap(({ kvPrefix, onlyKey }) =>
+    onlyKey === undefined ? [] : kvPrefix + onlyKey,
   );
+  const fixed = [namespace.layout.metaKey, ...onlyKeys];
+  const covered = [...listed, ...fixed];
+  const folders = definitions
+    .map(({ kvPrefix }) => kvPrefix)
+    .filter((folder) => !covered.some((key) => key.startsWith(folder)));
   const isAbsent = (key: string): boolean => !listed.has(key);
   const vanished = previous.filter(isAbsent).slice(0, VANISHED_PROBES_MAX);
   return [...new Set([...fixed.filter(isAbsent), ...folders, ...vanished])];
 }
 
-async function checkReadable(kv: KvStore, key: string, signal: AbortSignal | undefined): Promise<void> {
+async function checkReadable(
+  { kv, namespace }: NamespaceKv,
+  key: string,
+  signal: AbortSignal | undefined,
+): Promise<void> {
   try {
     await kv.get(key, signal);
   } catch (cause) {
     if (toFault(cause).code !== 'permission_denied') throw cause;
-    const remedy = `use a token whose policy grants read on all of key_prefix "${CONFIG_PREFIX}"`;
+    const remedy = `use a token whose policy grants read on all of key_prefix "${namespace.layout.configPrefix}"`;
     throw new Fault('permission_denied', `Consul ACLs hide "${key}": ${remedy}`, {
       cause,
       reason: 'consul_filtered',

@@ -14,9 +14,11 @@ import { silentLogger, sleep, toFault, type Clock, type Logger, type Random } fr
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import type { ConfigDocument } from './document.ts';
 import { DocumentTable, type Source } from './document-table.ts';
-import type { ConfigCopy } from './config-copy.ts';
-import { checkFamily, FAMILIES, isCopied, valueOf, type Family, type FamilyValue } from './families.ts';
+import { checkCopyPrefix, type ConfigCopy } from './config-copy.ts';
+import type { Family } from './families.ts';
+import type { FamilyOf, FamilySchemas, OutputOf } from './family-schema.ts';
 import type { ReadMode } from './mode/read-mode.ts';
+import type { Namespace } from './namespace.ts';
 import { ConsulFollower } from './read/consul-follower.ts';
 import { CopyFollower } from './read/copy-follower.ts';
 import { whyUnreadable } from './read/copy-view.ts';
@@ -24,6 +26,7 @@ import type { FamilyView, ViewListener } from './read/family-view.ts';
 import { LossFinder } from './read/loss-finder.ts';
 import { SnapshotKeeper } from './read/snapshot-keeper.ts';
 import { SourceState } from './read/source-state.ts';
+import { RINGWATCH, type NamespaceOption, type RingwatchSchemas } from './ringwatch-namespace.ts';
 import { readSnapshot, type Snapshot } from './snapshot-file.ts';
 import type { SourceStatus } from './source-status.ts';
 import { NO_VERSION, type ConfigVersion } from './version.ts';
@@ -32,13 +35,13 @@ import { Wakeup } from './wakeup.ts';
 const START_WAIT_MS = 5_000;
 const IDLE_MS = 60_000;
 
-export interface ConfigReaderOptions {
+export interface ConfigReaderOptions<S extends FamilySchemas = RingwatchSchemas> extends NamespaceOption<S> {
   /** The source of truth. If absent, it is not followed. */
   readonly kv?: KvStore;
   /** The Redis copy. If absent, it is not followed. */
   readonly copy?: ConfigCopy;
-  /** The families to follow. Default: {@link FAMILIES}, without the query families and the dashboards. */
-  readonly families?: readonly Family[] | undefined;
+  /** The families to follow. Default: all, except ringwatch's query families and dashboards. */
+  readonly families?: readonly NoInfer<FamilyOf<S>>[] | undefined;
   /** Follows the source of truth in `redis-first` too. Default false. */
   readonly alwaysDual?: boolean;
   /** The path of the snapshot. If absent, no snapshot is kept. */
@@ -51,11 +54,11 @@ export interface ConfigReaderOptions {
 }
 
 /** One document as this process currently knows it. */
-export interface ConfigReading<F extends Family = Family> {
+export interface ConfigReading<F extends string = Family, S extends FamilySchemas = RingwatchSchemas> {
   readonly family: F;
   readonly key: string;
   /** Undefined if the document does not exist or was deleted. */
-  readonly value: FamilyValue<F> | undefined;
+  readonly value: OutputOf<S[F]> | undefined;
   /** {@link NO_VERSION} if the document is unknown. */
   readonly version: ConfigVersion;
   readonly hash: string;
@@ -69,12 +72,13 @@ export interface ConfigReading<F extends Family = Family> {
 }
 
 /** Follows its families from {@link ConfigReader.start} to {@link ConfigReader.close}. */
-export class ConfigReader {
-  readonly #options: ConfigReaderOptions;
-  readonly #families: readonly Family[];
+export class ConfigReader<S extends FamilySchemas = RingwatchSchemas> {
+  readonly #options: ConfigReaderOptions<S>;
+  readonly #namespace: Namespace;
+  readonly #families: readonly string[];
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #table = new DocumentTable();
+  readonly #table: DocumentTable;
   readonly #states = new Map<Source, SourceState>();
   readonly #losses = new LossFinder();
   readonly #listeners = new Set<(document: ConfigDocument) => void>();
@@ -86,20 +90,26 @@ export class ConfigReader {
   #snapshotAtMs: number | undefined;
   #onLoaded: () => void = () => undefined;
 
-  /** @throws {Fault} `not_found` for an unknown family. */
-  constructor(options: ConfigReaderOptions) {
+  /** @throws {Fault} `not_found` for an unknown family; as {@link checkCopyPrefix}. */
+  constructor(options: ConfigReaderOptions<S>) {
     this.#options = options;
-    this.#families = [...new Set((options.families ?? FAMILIES).map(checkFamily))];
+    const namespace: Namespace = options.namespace ?? RINGWATCH;
+    checkCopyPrefix(namespace, options.copy);
+    const families = options.families ?? namespace.sharedFamilies;
+    this.#namespace = namespace;
+    this.#families = [...new Set(families.map((family) => namespace.checkFamily(family)))];
+    this.#table = new DocumentTable(namespace.families);
     this.#clock = options.clock ?? systemClock;
     this.#logger = options.logger ?? silentLogger;
     this.#standbyWakeup = new Wakeup(this.#clock);
     this.#snapshots = new SnapshotKeeper(this.#clock, this.#logger);
     if (options.kv !== undefined) this.#states.set('authority', new SourceState('authority', this.#logger));
-    const copied = this.#families.filter(isCopied);
+    const copied = this.#families.filter((family) => namespace.isCopied(family));
     if (options.copy === undefined || copied.length === 0) return;
     const state = new SourceState('redis', this.#logger);
     this.#states.set('redis', state);
     this.#copyFollower = new CopyFollower(copied, {
+      namespace,
       copy: options.copy,
       state,
       clock: this.#clock,
@@ -108,7 +118,8 @@ export class ConfigReader {
       onLoaded: () => {
         // An empty copy may have been emptied, so the reader waits for Consul too. A ringwatch process, which
         // follows `access`, has defaults and must start without delay.
-        const isFinal = this.#families.includes('access') || options.kv === undefined;
+        const followsAccess = this.#families.some((family) => namespace.kindOf(family) === 'access');
+        const isFinal = followsAccess || options.kv === undefined;
         if (isFinal || !this.#table.isEmpty || this.mode === 'redis-first') this.#onLoaded();
       },
     });
@@ -134,7 +145,7 @@ export class ConfigReader {
   }
 
   /** Returns the current state of a document. A family that is not followed has no documents. */
-  get<F extends Family>(family: F, key: string): ConfigReading<F> {
+  get<F extends FamilyOf<S>>(family: F, key: string): ConfigReading<F, S> {
     const known = this.#table.get(family, key);
     if (known !== undefined) return this.#reading(family, known.document, known.source);
     const ageMs = this.#ageMs(this.#confirmedAtMs());
@@ -142,13 +153,18 @@ export class ConfigReader {
   }
 
   /** Returns the documents of a family that are not deleted, sorted by key. */
-  list<F extends Family>(family: F): readonly ConfigReading<F>[] {
+  list<F extends FamilyOf<S>>(family: F): readonly ConfigReading<F, S>[] {
     const live = this.#table.list(family).filter(({ document }) => document.text !== undefined);
     return live.map(({ document, source }) => this.#reading(family, document, source));
   }
 
+  /** Returns a document in its stored form, or its tombstone. */
+  findDocument(family: FamilyOf<S>, key: string): ConfigDocument | undefined {
+    return this.#table.get(family, key)?.document;
+  }
+
   /** Calls `listener` after each change of a document, until the returned function is called. */
-  onChange(listener: (document: ConfigDocument) => void): () => void {
+  onChange(listener: (document: ConfigDocument<FamilyOf<S>>) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -195,8 +211,17 @@ export class ConfigReader {
   async #followConsul(kv: KvStore, state: SourceState): Promise<void> {
     const { random = systemRandom, alwaysDual = false } = this.#options;
     const onView = this.#viewListener('authority', state);
-    const options = { kv, state, onView, onLoaded: () => this.#onLoaded(), clock: this.#clock, random };
-    const uncopied = this.#families.filter((family) => !isCopied(family));
+    const namespace = this.#namespace;
+    const options = {
+      kv,
+      namespace,
+      state,
+      onView,
+      onLoaded: () => this.#onLoaded(),
+      clock: this.#clock,
+      random,
+    };
+    const uncopied = this.#families.filter((family) => !namespace.isCopied(family));
     const standbyMs = (): number => {
       // A reader of `access` needs Consul in any case, so it does not wait for a first confirmation.
       const needsConsul = alwaysDual || (uncopied.length > 0 && this.mode === 'dual');
@@ -283,9 +308,10 @@ export class ConfigReader {
     return confirmedAtMs === undefined ? Infinity : Math.max(0, this.#clock.nowMs() - confirmedAtMs);
   }
 
-  #reading<F extends Family>(family: F, document: ConfigDocument, source: Source): ConfigReading<F> {
+  #reading<F extends FamilyOf<S>>(family: F, document: ConfigDocument, source: Source): ConfigReading<F, S> {
     const { key, version, hash, text, atMs, by } = document;
-    const value = text === undefined ? undefined : valueOf(family, text);
+    const definition = this.#namespace.definitionOf(family);
+    const value = text === undefined ? undefined : definition.toOutput(JSON.parse(text));
     const confirmedAtMs =
       source === 'snapshot' ? this.#snapshotAtMs : this.#states.get(source)?.contactedAtMs(family);
     // The Redis copy stores neither the time nor the author of a write.
@@ -306,7 +332,9 @@ export class ConfigReader {
       if (snapshot === undefined) return;
       this.#snapshotAtMs = snapshot.confirmedAtMs;
       for (const family of this.#families) {
-        const documents = snapshot.documents.filter((one) => one.family === family && !whyUnreadable(one));
+        const documents = snapshot.documents.filter(
+          (one) => one.family === family && !whyUnreadable(this.#namespace, one),
+        );
         this.#notify(this.#table.update(family, documents, 'snapshot'));
       }
       if (!this.#table.isEmpty) this.#onLoaded();

@@ -1,8 +1,8 @@
 /**
  * Reconciles the Redis copy with the source of truth, regardless of who wrote and of any outage.
  *
- * 1. It compares all documents when the copy reconnects, and every 10 s. In between, a change of ringwatch's
- * own families compares those, and a change of a query family copies only the changed documents. Repairs go
+ * 1. It compares all documents when the copy reconnects, and every 10 s. In between, a change of the
+ * shared families compares those, and a change of a query family copies only the changed documents. Repairs go
  * only from the source of truth to the copy. A failure in one family does not block the others.
  * 2. If the copy is ahead, the source of truth was rolled back (restored or wiped). The relay then starts a
  * new epoch, so that the current documents supersede all earlier ones. It reads the source of truth after the
@@ -17,8 +17,9 @@ import type { ConfigCopy } from './config-copy.ts';
 import { verifiedListing } from './config-listing.ts';
 import type { ConfigDocument } from './document.ts';
 import { DriftLog, type Drift } from './drift.ts';
-import { familyFaults, QUERY_FAMILIES, type Family } from './families.ts';
-import { CONFIG_PREFIX, headKeyOf, MODE_KEY } from './layout.ts';
+import { familyFaults } from './families.ts';
+import type { FamilySchemas } from './family-schema.ts';
+import { headKeyOf } from './layout.ts';
 import { CONFIRM_INTERVAL_MS } from './mode/confirmation.ts';
 import { decodeMode, type ReadMode } from './mode/read-mode.ts';
 import { entryAt } from './read/family-mirror.ts';
@@ -27,6 +28,7 @@ import { OwnFamiliesRelay } from './relay/own-families-relay.ts';
 import { QueryFamilyRelay } from './relay/query-family-relay.ts';
 import type { RelayContext } from './relay/relay-context.ts';
 import { RelayStats, type RelayFigures } from './relay/relay-stats.ts';
+import { RINGWATCH, type NamespaceOption } from './ringwatch-namespace.ts';
 import { SourceOfTruth } from './source-of-truth.ts';
 import { Wakeup } from './wakeup.ts';
 
@@ -34,7 +36,7 @@ const COMPARE_INTERVAL_MS = 10_000;
 const BACKOFF_BASE_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
 
-export interface ConfigRelayOptions {
+export interface ConfigRelayOptions extends NamespaceOption<FamilySchemas> {
   readonly kv: KvStore;
   readonly copy: ConfigCopy;
   /**
@@ -52,7 +54,7 @@ export interface RelayReport extends Partial<RelayFigures> {
   /** Undefined if the last comparison succeeded. Otherwise it names the families that failed. */
   readonly fault: string | undefined;
   /** The families that lack too many documents in the source of truth. */
-  readonly held: readonly Family[];
+  readonly held: readonly string[];
   /** `family/key` of documents that only the copy has. */
   readonly orphans: readonly string[];
   /** The number of documents repaired since startup. */
@@ -80,13 +82,32 @@ export class ConfigRelay {
   #fault: string | undefined = 'not compared yet';
 
   constructor(options: ConfigRelayOptions) {
-    const { kv, copy, seen = () => [], clock = systemClock, logger = silentLogger } = options;
+    const {
+      kv,
+      copy,
+      namespace = RINGWATCH,
+      seen = () => [],
+      clock = systemClock,
+      logger = silentLogger,
+    } = options;
     const [drift, stats] = [new DriftLog(clock, logger), new RelayStats(clock)];
-    this.#context = { kv, authority: new SourceOfTruth(kv), copy, seen, clock, logger, drift, stats };
+    this.#context = {
+      kv,
+      namespace,
+      authority: new SourceOfTruth(kv, namespace),
+      copy,
+      seen,
+      clock,
+      logger,
+      drift,
+      stats,
+    };
     this.#random = options.random ?? systemRandom;
     this.#wakeup = new Wakeup(clock);
     this.#own = new OwnFamiliesRelay(this.#context);
-    this.#queries = QUERY_FAMILIES.map((family) => new QueryFamilyRelay(family, this.#context));
+    this.#queries = namespace.families
+      .filter((family) => namespace.kindOf(family) === 'query')
+      .map((family) => new QueryFamilyRelay(family, this.#context));
     this.#confirmer = new Confirmer(this.#context, this.#random);
   }
 
@@ -148,7 +169,8 @@ export class ConfigRelay {
   }
 
   #watch(signal: AbortSignal): Promise<unknown> {
-    const { kv, clock } = this.#context;
+    const { kv, namespace, clock } = this.#context;
+    const { configPrefix, modeKey } = namespace.layout;
     const watch = (store: Pick<KvStore, 'list'>, prefix: string, listener: KvListener): Promise<void> => {
       const onListing = async (listing: KvListing): Promise<void> => {
         await listener.onListing(listing);
@@ -156,10 +178,10 @@ export class ConfigRelay {
       };
       return watchPrefix(store, prefix, { ...listener, onListing }, { signal, clock, random: this.#random });
     };
-    const onMode = (listing: KvListing): void => this.setMode(decodeMode(entryAt(listing, MODE_KEY)).mode);
+    const onMode = (listing: KvListing): void => this.setMode(decodeMode(entryAt(listing, modeKey)).mode);
     return Promise.all([
-      watch(verifiedListing(kv), CONFIG_PREFIX, this.#own.listener),
-      watch(kv, MODE_KEY, { onListing: onMode }),
+      watch(verifiedListing(this.#context), configPrefix, this.#own.listener),
+      watch(kv, modeKey, { onListing: onMode }),
       ...this.#queries.map(({ family, listener }) => watch(kv, headKeyOf(family), listener)),
     ]);
   }

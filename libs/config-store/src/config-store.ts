@@ -1,5 +1,5 @@
 /**
- * The configuration logic of config-sync: one writer, one reader, and the relay between the stores.
+ * The documents of one namespace: one writer, one reader, and the relay between the stores.
  *
  * 1. Reads go to the source of truth while it is available, which gives read-after-write consistency.
  * Otherwise they are served from memory, with their source and age.
@@ -11,6 +11,9 @@
 import type { KvStore } from '@ringwatch/consul-client';
 import { Fault, silentLogger, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
+import type { FamilyOf, FamilySchemas, InputOf } from './family-schema.ts';
+import type { Namespace } from './namespace.ts';
+import { RINGWATCH, type NamespaceOption, type RingwatchSchemas } from './ringwatch-namespace.ts';
 import { SourceOfTruth } from './source-of-truth.ts';
 import { ConfigReader } from './config-reader.ts';
 import { ConfigRelay, type RelayReport } from './config-relay.ts';
@@ -25,7 +28,6 @@ import { purgeDashboards } from './dashboards/purge-dashboards.ts';
 import { idOf, type ConfigDocument } from './document.ts';
 import type { Source } from './document-table.ts';
 import { MemoryCopy, type ConfigCopy } from './config-copy.ts';
-import { ALL_FAMILIES, checkFamily, checkKey, type Family, type FamilyValue } from './families.ts';
 import type { HistoryVersion } from './history/history.ts';
 import { ModeSwitch } from './mode/mode-switch.ts';
 import type { ApplyRequest, ApplyResult } from './plan/apply.ts';
@@ -34,7 +36,7 @@ import { repeatRevocations } from './repeat-revocations.ts';
 import type { SourceStatus } from './source-status.ts';
 import type { ConfigVersion } from './version.ts';
 
-export interface ConfigStoreOptions {
+export interface ConfigStoreOptions<S extends FamilySchemas = RingwatchSchemas> extends NamespaceOption<S> {
   /** The source of truth. */
   readonly kv: KvStore;
   /** The Redis copy, if there is one. */
@@ -51,10 +53,11 @@ export interface ConfigStoreOptions {
 }
 
 /** A document that is not deleted, with its source and age. */
-export interface StoredDocument {
-  readonly family: Family;
+export interface StoredDocument<Value = unknown> {
+  readonly family: string;
   readonly key: string;
-  readonly value: unknown;
+  /** The value as it was written, without the defaults of its schema. */
+  readonly value: Value;
   readonly version: ConfigVersion;
   readonly hash: string;
   readonly source: Source;
@@ -78,12 +81,13 @@ export interface FamilyListing {
   readonly missing?: readonly StoredDocument[];
 }
 
-export class ConfigStore {
+export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
   /** Reads and switches the read mode. */
   readonly mode: ModeSwitch;
+  readonly #namespace: Namespace;
   readonly #authority: SourceOfTruth;
   readonly #writer: ConfigWriter;
-  readonly #reader: ConfigReader;
+  readonly #reader: ConfigReader<S>;
   readonly #relay: ConfigRelay;
   readonly #copy: ConfigCopy | undefined;
   readonly #end = new AbortController();
@@ -93,11 +97,13 @@ export class ConfigStore {
   #purging: Promise<void> = Promise.resolve();
   #revoking: Promise<void> = Promise.resolve();
 
-  constructor(options: ConfigStoreOptions) {
+  constructor(options: ConfigStoreOptions<S>) {
     const { kv, copy, clock = systemClock, logger = silentLogger } = options;
+    const namespace: Namespace = options.namespace ?? RINGWATCH;
+    this.#namespace = namespace;
     this.#clock = clock;
     this.#logger = logger;
-    this.#authority = new SourceOfTruth(kv);
+    this.#authority = new SourceOfTruth(kv, namespace);
     this.#writer = new ConfigWriter({
       authority: this.#authority,
       clock,
@@ -105,31 +111,35 @@ export class ConfigStore {
       checkDashboard: options.checkDashboard,
       ...(copy === undefined ? {} : { copy }),
     });
-    this.#reader = new ConfigReader({ ...options, families: ALL_FAMILIES, alwaysDual: true });
+    this.#reader = new ConfigReader<S>({ ...options, families: namespace.families, alwaysDual: true });
     const seen = (): readonly ConfigDocument[] => this.#reader.documents;
     // Without a copy, the relay still detects a rollback by comparing with the reader's documents.
     this.#relay = new ConfigRelay({ ...options, copy: copy ?? new MemoryCopy(), seen });
     this.#copy = copy;
-    this.mode = new ModeSwitch(kv, copy && this.#relay, clock);
+    this.mode = new ModeSwitch({ kv, namespace }, copy && this.#relay, clock);
   }
 
   /** Starts the reader and the relay. Resolves once any source has been read, or after 5 s. Never rejects. */
   async start(): Promise<void> {
     await this.#reader.start();
-    const parts = { reader: this.#reader, writer: this.#writer, clock: this.#clock, logger: this.#logger };
-    this.#revoking = repeatRevocations(parts, this.#end.signal);
-    this.#relaying = this.#relay.run(this.#end.signal);
-    this.#purging = purgeDashboards(this.#authority, this.#clock, this.#logger, this.#end.signal);
+    const { signal } = this.#end;
+    if (this.#namespace === RINGWATCH) {
+      const reader = this.#reader as unknown as ConfigReader;
+      const parts = { reader, writer: this.#writer, clock: this.#clock, logger: this.#logger };
+      this.#revoking = repeatRevocations(parts, signal);
+      this.#purging = purgeDashboards(this.#authority, this.#clock, this.#logger, signal);
+    }
+    this.#relaying = this.#relay.run(signal);
   }
 
   /** As {@link ConfigWriter.put}. */
-  put<F extends Family>(
+  put<F extends FamilyOf<S>>(
     family: F,
     key: string,
-    value: FamilyValue<F>,
+    value: InputOf<S[F]>,
     options: WriteOptions = {},
   ): Promise<WriteResult> {
-    return this.#writer.put(family, key, value, options);
+    return this.#writer.putJson(family, key, value, options);
   }
 
   /** As {@link ConfigWriter.putJson}. */
@@ -172,9 +182,11 @@ export class ConfigStore {
    * `failed_precondition` (`document_unreadable`) if the document is unreadable and has no known good
    * version.
    */
+  get<F extends FamilyOf<S>>(family: F, key: string): Promise<StoredDocument<InputOf<S[F]>>>;
+  get(family: string, key: string): Promise<StoredDocument>;
   async get(family: string, key: string): Promise<StoredDocument> {
-    const known = checkFamily(family);
-    checkKey(known, key);
+    const known = this.#namespace.checkFamily(family);
+    this.#namespace.checkKey(known, key);
     const read = await this.#unlessUnavailable(() => this.#authority.read(known, key), known);
     const lastKnown = (): StoredDocument | undefined =>
       this.#remembered(known).find((one) => one.key === key);
@@ -191,7 +203,7 @@ export class ConfigStore {
 
   /** @throws {Fault} `not_found` when there is no such family. */
   async list(family: string): Promise<FamilyListing> {
-    const known = checkFamily(family);
+    const known = this.#namespace.checkFamily(family);
     // Memory is read first, so that a concurrent write cannot look like a loss.
     const remembered = this.#remembered(known);
     const state = await this.#unlessUnavailable(() => this.#authority.list(known), known);
@@ -219,7 +231,7 @@ export class ConfigStore {
    * `resource_exhausted` if the family is full.
    */
   async release(family: string): Promise<readonly string[]> {
-    const known = checkFamily(family);
+    const known = this.#namespace.checkFamily(family);
     const state = await this.#authority.list(known);
     const present = new Set([...state.documents.map(idOf), ...state.unreadable.map(({ id }) => id)]);
     const copied = this.#copy === undefined ? [] : await this.#copy.read(known);
@@ -240,7 +252,7 @@ export class ConfigStore {
   }
 
   /** The documents in memory, for tasks that follow changes. */
-  get reader(): Pick<ConfigReader, 'get' | 'list' | 'onChange' | 'documents'> {
+  get reader(): Pick<ConfigReader<S>, 'get' | 'list' | 'onChange' | 'documents'> {
     return this.#reader;
   }
 
@@ -270,20 +282,22 @@ export class ConfigStore {
     await Promise.all([this.#reader.close(), this.#relaying, this.#purging, this.#revoking]);
   }
 
-  async #unlessUnavailable<T>(read: () => Promise<T>, family?: Family): Promise<T | 'unavailable'> {
+  async #unlessUnavailable<T>(read: () => Promise<T>, family?: string): Promise<T | 'unavailable'> {
     try {
       return await read();
     } catch (error) {
-      if (family === 'dashboards') throw error;
+      if (family !== undefined && this.#namespace.kindOf(family) === 'dashboards') throw error;
       if (error instanceof Fault && error.code === 'unavailable') return 'unavailable';
       throw error;
     }
   }
 
-  #remembered(family: Family): readonly StoredDocument[] {
-    return this.#reader
-      .list(family)
-      .flatMap(({ source, ...reading }) => (source === 'none' ? [] : [{ ...reading, source }]));
+  #remembered(family: string): readonly StoredDocument[] {
+    return this.#reader.list(family).flatMap(({ source, ...reading }) => {
+      const text = this.#reader.findDocument(family, reading.key)?.text;
+      if (source === 'none' || text === undefined) return [];
+      return [{ ...reading, value: JSON.parse(text) as unknown, source }];
+    });
   }
 }
 

@@ -13,19 +13,19 @@
  */
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
+import type { Namespace } from './namespace.ts';
 import { SourceOfTruth, type Read } from './source-of-truth.ts';
 import type { ConfigDocument } from './document.ts';
 import type { ConfigCopy } from './config-copy.ts';
-import { checkFamily, checkKey, checkValue, isCopied, type Family, type FamilyValue } from './families.ts';
+import type { Family, FamilyValue } from './families.ts';
 import { checkReason, HISTORY_VERSIONS_MAX, type HistoryVersion } from './history/history.ts';
 import { apply, type ApplyRequest, type ApplyResult } from './plan/apply.ts';
 import { plan, type Plan, type PlanRequest } from './plan/plan.ts';
 import { compareVersions, formatVersion, NO_VERSION, type ConfigVersion } from './version.ts';
 import { exists, type Change } from './write/change.ts';
-import { SETTINGS_REFERENCES, targetMissing, targetOf } from './write/references.ts';
+import { referencesOf, targetMissing, targetOf } from './write/references.ts';
 import { addRevocations } from './write/revocations.ts';
 import { contended, documentOf } from './write/transaction.ts';
-import { normalizeDocument } from './write/normalize.ts';
 import { checkChange, type AlertRuleChecks, type WriteChecks } from './write/write-checks.ts';
 
 export type { AlertRuleChecks };
@@ -78,6 +78,7 @@ export interface ConfigWriterOptions {
 /** The only write path for configuration. */
 export class ConfigWriter {
   readonly #authority: SourceOfTruth;
+  readonly #namespace: Namespace;
   readonly #copy: ConfigCopy | undefined;
   readonly #clock: Clock;
   readonly #checks: WriteChecks;
@@ -85,6 +86,7 @@ export class ConfigWriter {
   constructor({ authority, copy, clock = systemClock, alertRules, checkDashboard }: ConfigWriterOptions) {
     this.#checks = { alertRules, checkDashboard };
     this.#authority = authority;
+    this.#namespace = authority.namespace;
     this.#copy = copy;
     this.#clock = clock;
   }
@@ -111,23 +113,22 @@ export class ConfigWriter {
     value: unknown,
     options: WriteOptions = {},
   ): Promise<WriteResult> {
-    const known = checkFamily(family);
-    checkKey(known, key);
-    return this.#write(known, key, checkValue(known, normalizeDocument(known, key, value)), options);
+    this.#namespace.checkKey(family, key);
+    const normalized = this.#namespace.definitionOf(family).normalize(key, value);
+    return this.#write(family, key, this.#namespace.checkValue(family, normalized), options);
   }
 
   /** Deletes a document. @throws {Fault} as {@link put}, and `not_found` if it does not exist. */
   async delete(family: string, key: string, options: WriteOptions = {}): Promise<WriteResult> {
-    const known = checkFamily(family);
-    checkKey(known, key);
-    return this.#write(known, key, undefined, options);
+    this.#namespace.checkKey(family, key);
+    return this.#write(family, key, undefined, options);
   }
 
   /**
    * Writes a tombstone for a document that the source of truth lacks. Returns false if it exists by now.
    * @throws {Fault} as {@link put}.
    */
-  async deleteMissing(family: Family, key: string): Promise<boolean> {
+  async deleteMissing(family: string, key: string): Promise<boolean> {
     const nothing = { document: undefined, cas: 0 };
     const stamp = { atMs: this.#clock.nowMs() };
     return (await this.#authority.write(family, key, undefined, stamp, nothing)) !== undefined;
@@ -138,10 +139,9 @@ export class ConfigWriter {
    * @throws {Fault} `not_found` if it has none; `permission_denied` if Consul denies the history.
    */
   async history(family: string, key: string): Promise<readonly HistoryVersion[]> {
-    const known = checkFamily(family);
-    checkKey(known, key);
-    const versions = await this.#authority.history(known, key);
-    if (versions.length === 0) throw missing(known, key);
+    this.#namespace.checkKey(family, key);
+    const versions = await this.#authority.history(family, key);
+    if (versions.length === 0) throw missing(family, key);
     return versions;
   }
 
@@ -185,7 +185,7 @@ export class ConfigWriter {
     // The relay repairs the copy, so one failure ends the attempts instead of delaying every batch.
     let isCopying = true;
     const onCommit = async (documents: readonly ConfigDocument[]): Promise<void> => {
-      const copied = documents.filter(({ family }) => isCopying && isCopied(family));
+      const copied = documents.filter(({ family }) => isCopying && this.#namespace.isCopied(family));
       const results = await Promise.all(copied.map((document) => this.#copied(document)));
       isCopying &&= results.every((result) => result === COPY_APPLIED || result === COPY_LATER);
     };
@@ -196,7 +196,7 @@ export class ConfigWriter {
   }
 
   async #write(
-    family: Family,
+    family: string,
     key: string,
     given: string | undefined,
     { ifVersion, by, reason, dryRun = false, allowBroken = false }: WriteOptions,
@@ -221,7 +221,7 @@ export class ConfigWriter {
       }
       const change = { family, key, text, read };
       await this.#checkReferences(change);
-      checkChange(change, this.#checks, allowBroken);
+      checkChange(this.#namespace, change, this.#checks, allowBroken);
       const stamp = { atMs: this.#clock.nowMs(), ...author };
       if (dryRun) {
         await this.#authority.check([change]);
@@ -238,7 +238,9 @@ export class ConfigWriter {
 
   /** Data that is routed to an unknown cluster or bucket would wait forever. */
   async #checkReferences({ family, text }: Change): Promise<void> {
-    for (const reference of SETTINGS_REFERENCES.filter((one) => one.family === family)) {
+    // The transaction itself checks the reference of a query route.
+    if (this.#namespace.kindOf(family) === 'query') return;
+    for (const reference of referencesOf(this.#namespace).filter((one) => one.family === family)) {
       const key = targetOf(reference, text);
       if (key !== undefined && !exists(await this.#authority.read(reference.target, key)))
         throw targetMissing(reference, key);
@@ -247,7 +249,7 @@ export class ConfigWriter {
 
   async #copied(document: ConfigDocument): Promise<string> {
     if (this.#copy === undefined) return 'there is no fast copy';
-    if (!isCopied(document.family)) return 'this family is not copied';
+    if (!this.#namespace.isCopied(document.family)) return 'this family is not copied';
     try {
       return (await this.#copy.apply(document)) === 'stale' ? COPY_LATER : COPY_APPLIED;
     } catch (error) {
@@ -257,7 +259,7 @@ export class ConfigWriter {
 }
 
 /** The fault for reading or deleting a document that does not exist. */
-export function missing(family: Family, key: string): Fault {
+export function missing(family: string, key: string): Fault {
   return new Fault('not_found', `no document ${family}/${key}`, { reason: 'document_missing' });
 }
 

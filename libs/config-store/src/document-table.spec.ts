@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ConfigDocument } from './document.ts';
 import { DocumentTable } from './document-table.ts';
+import { RINGWATCH } from './ringwatch-namespace.ts';
 
 const document = (
   key: string,
@@ -25,7 +26,7 @@ describe('document table', () => {
       .map(({ document: { key } }) => key);
 
   beforeEach(() => {
-    table = new DocumentTable();
+    table = new DocumentTable(RINGWATCH.families);
   });
 
   test('accepts later versions and never goes back, from any source', () => {

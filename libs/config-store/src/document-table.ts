@@ -9,7 +9,6 @@
  * and unreadable documents do not count as missing.
  */
 import type { ConfigDocument } from './document.ts';
-import { ALL_FAMILIES, type Family } from './families.ts';
 import { shrinksTooMuch } from './shrink-guard.ts';
 import { compareVersions } from './version.ts';
 
@@ -38,22 +37,28 @@ export interface Merge {
 
 /** The documents of all families. */
 export class DocumentTable {
-  readonly #families = new Map<Family, Map<string, Known>>(ALL_FAMILIES.map((family) => [family, new Map()]));
+  readonly #families: ReadonlyMap<string, Map<string, Known>>;
   /** Brokers poll {@link documents}, and it may have thousands of rules. */
   #documents: readonly ConfigDocument[] | undefined;
 
-  get(family: Family, key: string): Known | undefined {
+  constructor(families: readonly string[]) {
+    this.#families = new Map(families.map((family) => [family, new Map()]));
+  }
+
+  get(family: string, key: string): Known | undefined {
     return this.#of(family).get(key);
   }
 
   /** Returns the documents of a family, including tombstones, sorted by key. */
-  list(family: Family): readonly Known[] {
+  list(family: string): readonly Known[] {
     return [...this.#of(family).values()].sort((a, b) => (a.document.key < b.document.key ? -1 : 1));
   }
 
   /** Every document, deleted ones included. */
   get documents(): readonly ConfigDocument[] {
-    this.#documents ??= ALL_FAMILIES.flatMap((family) => this.list(family)).map(({ document }) => document);
+    this.#documents ??= [...this.#families.keys()]
+      .flatMap((family) => this.list(family))
+      .map(({ document }) => document);
     return this.#documents;
   }
 
@@ -63,7 +68,7 @@ export class DocumentTable {
 
   /** Merges a full listing of a family from `source`. `unreadable` lists its keys that failed to decode. */
   merge(
-    family: Family,
+    family: string,
     listing: readonly ConfigDocument[],
     source: Source,
     unreadable: readonly string[] = [],
@@ -80,7 +85,7 @@ export class DocumentTable {
   }
 
   /** Merges single documents from `source`. Returns those whose content changed. */
-  update(family: Family, documents: readonly ConfigDocument[], source: Source): readonly ConfigDocument[] {
+  update(family: string, documents: readonly ConfigDocument[], source: Source): readonly ConfigDocument[] {
     const table = this.#of(family);
     const changed: ConfigDocument[] = [];
     for (const document of documents) {
@@ -96,7 +101,7 @@ export class DocumentTable {
   }
 
   /** Drops the expired tombstones that the source of truth, or a confirmed copy, lacks. */
-  dropExpired(family: Family, present: Pick<ReadonlySet<string>, 'has'>, nowMs: number): void {
+  dropExpired(family: string, present: Pick<ReadonlySet<string>, 'has'>, nowMs: number): void {
     const table = this.#of(family);
     for (const [key, { document }] of table) {
       if (!isExpired(document, nowMs) || present.has(key)) continue;
@@ -105,7 +110,7 @@ export class DocumentTable {
     }
   }
 
-  #of(family: Family): Map<string, Known> {
+  #of(family: string): Map<string, Known> {
     return this.#families.get(family) ?? new Map<string, Known>();
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Configuration documents and their encoding in the source of truth. Each is stored in an envelope under
- * the key that layout.ts gives it. A deletion is an envelope too (a tombstone), so its ModifyIndex fences
+ * the key that its namespace gives it. A deletion is an envelope too (a tombstone), so its ModifyIndex fences
  * the copies like any other change.
  *
  * 1. An envelope with an unknown format, a wrong hash or an invalid value is unreadable. Readers report it
@@ -13,22 +13,17 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import type { KvEntry, KvListing } from '@ringwatch/consul-client';
 import { CONFIG_EPOCH_MAX } from '@ringwatch/redis-keyspace';
 import { canonicalJson, hashOf } from './canonical-json.ts';
-import { checkFamily, checkKey, checkValue, type Family } from './families.ts';
-import { CONFIG_PREFIX, idOfKvKey, kvKeyOf } from './layout.ts';
+import { idOfKvKey } from './layout.ts';
+import type { Namespace } from './namespace.ts';
 import type { ConfigVersion } from './version.ts';
 
 const FORMAT = 1;
 
-export { CONFIG_PREFIX, kvKeyOf };
-
 /** The key, outside the configuration prefix, of the JSON record of the cluster that brokers bootstrapped. */
 export const BOOTSTRAP_KEY = 'ringwatch/founding';
 
-/** The key of the epoch record. No family can have this name. */
-export const META_KEY = `${CONFIG_PREFIX}.meta`;
-
-export interface ConfigDocument {
-  readonly family: Family;
+export interface ConfigDocument<F extends string = string> {
+  readonly family: F;
   readonly key: string;
   readonly version: ConfigVersion;
   /** Canonical JSON, or undefined for a tombstone. */
@@ -73,16 +68,15 @@ export function encodeEnvelope(text: string | undefined, { atMs, by }: Stamp, re
 }
 
 /** @throws {Fault} `data_loss`, reason `document_unreadable`. */
-export function decodeEntry(entry: KvEntry, epoch: number): ConfigDocument {
+export function decodeEntry(namespace: Namespace, entry: KvEntry, epoch: number): ConfigDocument {
   try {
-    const [familyName = '', key = ''] = idOfKvKey(entry.key).split('/', 2);
-    const family = checkFamily(familyName);
-    checkKey(family, key);
-    if (entry.key !== kvKeyOf(family, key))
-      throw new Fault('invalid_argument', `expected the key ${kvKeyOf(family, key)}`);
+    const [family = '', key = ''] = idOfKvKey(entry.key).split('/', 2);
+    namespace.checkKey(family, key);
+    if (entry.key !== namespace.kvKeyOf(family, key))
+      throw new Fault('invalid_argument', `expected the key ${namespace.kvKeyOf(family, key)}`);
     const { format, atMs, hash, value, by } = readEnvelope(entry.value.toString('utf8'));
     if (format !== FORMAT) throw new Fault('failed_precondition', `format ${format} is unknown`);
-    const text = value === undefined ? undefined : checkValue(family, value);
+    const text = value === undefined ? undefined : namespace.checkValue(family, value);
     if (hash !== (text === undefined ? '' : hashOf(text)))
       throw new Fault('data_loss', 'the hash does not match');
     return {
@@ -131,19 +125,20 @@ export function idOf({ family, key }: { readonly family: string; readonly key: s
 }
 
 /**
- * Decodes a listing of {@link CONFIG_PREFIX}. Without an epoch there are no versions, so the result has no
+ * Decodes a listing of documents and the epoch. Without an epoch there are no versions, so the result has no
  * documents.
  * @throws {Fault} as {@link decodeEpoch}.
  */
-export function decodeListing({ entries }: KvListing): AuthorityState {
-  const meta = entries.find(({ key }) => key === META_KEY);
+export function decodeListing(namespace: Namespace, { entries }: KvListing): AuthorityState {
+  const { metaKey } = namespace.layout;
+  const meta = entries.find(({ key }) => key === metaKey);
   const epoch = meta === undefined ? undefined : decodeEpoch(meta);
   const documents: ConfigDocument[] = [];
   const unreadable: Unreadable[] = [];
   for (const entry of entries) {
-    if (entry.key === META_KEY || epoch === undefined) continue;
+    if (entry.key === metaKey || epoch === undefined) continue;
     try {
-      documents.push(decodeEntry(entry, epoch));
+      documents.push(decodeEntry(namespace, entry, epoch));
     } catch (error) {
       unreadable.push({ id: idOfKvKey(entry.key), fault: toFault(error) });
     }
@@ -170,10 +165,10 @@ export function decodeEpoch(entry: KvEntry): number {
   }
   const { format, epoch } = (record ?? {}) as { readonly format?: unknown; readonly epoch?: unknown };
   if (typeof format === 'number' && Number.isSafeInteger(format) && format > FORMAT) {
-    const detail = `${META_KEY} has format ${format}, this program reads ${FORMAT}`;
+    const detail = `${entry.key} has format ${format}, this program reads ${FORMAT}`;
     throw new Fault('failed_precondition', detail, { reason: 'authority_too_new' });
   }
   const isEpoch = typeof epoch === 'number' && Number.isSafeInteger(epoch) && epoch > 0;
   if (format === FORMAT && isEpoch && epoch <= CONFIG_EPOCH_MAX) return epoch;
-  throw new Fault('unavailable', `${META_KEY} is unreadable`, { reason: EPOCH_UNREADABLE });
+  throw new Fault('unavailable', `${entry.key} is unreadable`, { reason: EPOCH_UNREADABLE });
 }

@@ -1,14 +1,8 @@
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { describe, expect, test } from 'vitest';
-import {
-  checkFamily,
-  checkKey,
-  checkValue,
-  DOCUMENT_BYTES_MAX,
-  familyFaults,
-  valueOf,
-  type Family,
-} from './families.ts';
+import { familyFaults, valueOf, type Family } from './families.ts';
+import { DOCUMENT_BYTES_MAX } from './namespace.ts';
+import { RINGWATCH } from './ringwatch-namespace.ts';
 
 test('an error shared by several families is reported once', () => {
   const faults = new Map<Family, string>([
@@ -20,8 +14,12 @@ test('an error shared by several families is reported once', () => {
 });
 
 test('a missing field is reported as missing, and a field of the wrong type is not', () => {
-  expect(() => checkValue('routes', { storageCluster: 'main' })).toThrow('hosts: required field is missing');
-  expect(() => checkValue('routes', { hosts: null, storageCluster: 'main' })).toThrow('expected string');
+  expect(() => RINGWATCH.checkValue('routes', { storageCluster: 'main' })).toThrow(
+    'hosts: required field is missing',
+  );
+  expect(() => RINGWATCH.checkValue('routes', { hosts: null, storageCluster: 'main' })).toThrow(
+    'expected string',
+  );
 });
 
 describe('family schemas', () => {
@@ -36,7 +34,7 @@ describe('family schemas', () => {
     ['alert-rules', { expression: 'cpu > 0.9', severity: 'critical', forMs: 60_000, labels: { team: 'a' } }],
     ['feature-flags', { enabled: true, percentage: 12.5 }],
   ])('%s: %j', (family, value) => {
-    expect(valueOf(family, checkValue(family, value))).toEqual(value);
+    expect(valueOf(family, RINGWATCH.checkValue(family, value))).toEqual(value);
   });
 
   test.each<[Family, unknown, string]>([
@@ -58,38 +56,40 @@ describe('family schemas', () => {
     ['alert-rules', { expression: 'x', severity: 'fatal' }, 'severity'],
     ['feature-flags', { enabled: 'yes' }, 'enabled'],
   ])('%s refuses %j and names %s', (family, value, field) => {
-    expect(() => checkValue(family, value)).toThrow(
+    expect(() => RINGWATCH.checkValue(family, value)).toThrow(
       expect.objectContaining({ reason: 'document_invalid', message: expect.stringContaining(field) }),
     );
   });
 
   test('names every wrong field at once', () => {
-    expect(() => checkValue('brokers', { rawRetentionMs: 0, intervalMs: 0 })).toThrow(
+    expect(() => RINGWATCH.checkValue('brokers', { rawRetentionMs: 0, intervalMs: 0 })).toThrow(
       /rawRetentionMs.*intervalMs/,
     );
   });
 
   test('refuses a document that is too large', () => {
     const summary = 'x'.repeat(DOCUMENT_BYTES_MAX);
-    expect(() => checkValue('alert-rules', { expression: 'x', severity: 'info', summary })).toThrow(
+    expect(() => RINGWATCH.checkValue('alert-rules', { expression: 'x', severity: 'info', summary })).toThrow(
       expect.objectContaining({ reason: 'document_too_large' }),
     );
   });
 });
 
 test.each(['', 'other', 'brokers/', '__proto__', 'constructor', '.meta'])('%j is not a family', (family) => {
-  expect(() => checkFamily(family)).toThrow(
+  expect(() => RINGWATCH.checkFamily(family)).toThrow(
     expect.objectContaining({ code: 'not_found', reason: 'family_unknown' }),
   );
 });
 
 test.each(['', '.', '../x', 'a/b', 'a b', '-a', 'é', 'x'.repeat(129)])('%j is not a valid key', (key) => {
-  expect(() => checkKey('routes', key)).toThrow(expect.objectContaining({ reason: 'document_key_invalid' }));
+  expect(() => RINGWATCH.checkKey('routes', key)).toThrow(
+    expect.objectContaining({ reason: 'document_key_invalid' }),
+  );
 });
 
 test('brokers has one document', () => {
-  expect(() => checkKey('brokers', 'settings')).not.toThrow();
-  expect(() => checkKey('brokers', 'other')).toThrow(
+  expect(() => RINGWATCH.checkKey('brokers', 'settings')).not.toThrow();
+  expect(() => RINGWATCH.checkKey('brokers', 'other')).toThrow(
     expect.objectContaining({ reason: 'document_key_invalid' }),
   );
 });

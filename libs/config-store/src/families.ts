@@ -1,14 +1,14 @@
 /**
- * The families of configuration documents and their schemas. The schemas are strict: an unknown field is a
+ * ringwatch's families of documents and their schemas. The schemas are strict: an unknown field is a
  * mistake, so it is rejected rather than ignored.
  */
 import { readAccess } from '@ringwatch/access';
-import { Fault, parseDuration, toFault } from '@ringwatch/kernel';
+import { parseDuration, toFault } from '@ringwatch/kernel';
 import { DIGITS_MAX, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { z } from 'zod';
 import { bucket } from './bucket-schema.ts';
-import { canonicalJson } from './canonical-json.ts';
 import { dashboardOutline } from './dashboards/dashboard-outline.ts';
+import { DOCUMENT_KEY } from './namespace.ts';
 import { credentialsName, queryRoute, queryStorage } from './query-schemas.ts';
 import { alertRule, plainLabels } from './rule-schema.ts';
 
@@ -20,25 +20,14 @@ const COUNT_MAX = 1_000_000;
 
 const PORT_MAX = 65_535;
 
-/** The maximum size of a document as canonical JSON. */
-export const DOCUMENT_BYTES_MAX = 64 * 1024;
-/** Enough for about 2,000 tokens, and within Consul's value size limit including the envelope. */
-const ACCESS_BYTES_MAX = 500 * 1024;
-const DASHBOARD_BYTES_MAX = 220 * 1024;
-const LARGER_DOCUMENTS: ReadonlyMap<string, number> = new Map([
-  ['access', ACCESS_BYTES_MAX],
-  ['dashboards', DASHBOARD_BYTES_MAX],
-]);
 const EXAMPLE_HASH = '9c56cc51b374c3ba189210d5b6d4bf57790d351c96c47c02190ecf1e430635ab';
-/** The maximum number of documents in a family, including those deleted within the last 24 h. */
-export const DOCUMENTS_MAX = 1_000;
-/** Replaces {@link DOCUMENTS_MAX} in the query families. */
+/** Replaces `DOCUMENTS_MAX` in the query families. */
 export const QUERY_DOCUMENTS_MAX = 10_000;
-/** Replaces {@link DOCUMENTS_MAX} for rules: 10,000 rules can all be replaced within a day. */
+/** Replaces `DOCUMENTS_MAX` for rules: 10,000 rules can all be replaced within a day. */
 export const RULE_DOCUMENTS_MAX = 20_000;
 
 const durationMs = (maxMs: number): z.ZodNumber => z.number().int().min(SECOND_MS).max(maxMs);
-const name = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/);
+const name = z.string().regex(DOCUMENT_KEY);
 
 const limit = (name: keyof Limits, min = 1): z.ZodNumber =>
   z.number().int().min(min).max(LIMITS_CEILING[name]);
@@ -286,7 +275,7 @@ const accessRules = z
     ],
   });
 
-const SCHEMAS = {
+export const SCHEMAS = {
   'storage-clusters': storageCluster,
   buckets: bucket,
   routes: route,
@@ -342,59 +331,9 @@ export const FAMILIES: readonly Family[] = ALL_FAMILIES.filter(
   (family) => family !== 'dashboards' && !isQueryFamily(family),
 );
 
-/** The members of {@link FAMILIES} in the Redis copy. Access rules are stored only in the source of truth. */
-export const COPIED_FAMILIES: readonly Family[] = FAMILIES.filter((family) => family !== 'access');
-
-/** True if Redis holds a copy of the family. */
-export function isCopied(family: Family): boolean {
-  return COPIED_FAMILIES.includes(family) || isQueryFamily(family);
-}
-
 /** The schema of the documents of `family`, with descriptions and examples, for API documents. */
 export function familySchema(family: Family): z.ZodType {
   return SCHEMAS[family];
-}
-
-const ONLY_KEYS: ReadonlyMap<Family, string> = new Map([
-  ['brokers', SETTINGS_KEY],
-  ['access', ACCESS_KEY],
-]);
-
-/** Validates a family name. @throws {Fault} `not_found`, reason `family_unknown`. */
-export function checkFamily(family: string): Family {
-  const known = ALL_FAMILIES.find((one) => one === family);
-  if (known !== undefined) return known;
-  throw new Fault('not_found', `no family ${family.slice(0, 128)}`, { reason: 'family_unknown' });
-}
-
-/** @throws {Fault} `invalid_argument`, reason `document_key_invalid`. */
-export function checkKey(family: Family, key: string): void {
-  if (!name.safeParse(key).success) {
-    const detail = 'a document key is 1 to 128 letters, digits, dots, dashes and underscores';
-    throw new Fault('invalid_argument', detail, { reason: 'document_key_invalid' });
-  }
-  const only = ONLY_KEYS.get(family);
-  if (only !== undefined && key !== only) {
-    const detail = `the only document of ${family} is ${only}`;
-    throw new Fault('invalid_argument', detail, { reason: 'document_key_invalid' });
-  }
-}
-
-/**
- * Validates `value` against the schema of `family`, and returns its canonical JSON.
- * @throws {Fault} `invalid_argument`, listing the invalid fields.
- */
-export function checkValue(family: Family, value: unknown): string {
-  const text = canonicalJson(value);
-  const bytesMax = LARGER_DOCUMENTS.get(family) ?? DOCUMENT_BYTES_MAX;
-  if (Buffer.byteLength(text) > bytesMax) {
-    const detail = `a document of ${family} has at most ${bytesMax} bytes`;
-    throw new Fault('invalid_argument', detail, { reason: 'document_too_large' });
-  }
-  const issues = schemaIssues(family, value).slice(0, 10);
-  if (issues.length === 0) return text;
-  const detail = issues.map(({ path, message }) => `${path.join('.') || 'document'}: ${message}`).join('; ');
-  throw new Fault('invalid_argument', detail, { reason: 'document_invalid' });
 }
 
 /** Returns the violations of the schema of `family`. */
@@ -425,8 +364,8 @@ function describeIssue(issue: z.core.$ZodRawIssue): string | undefined {
 }
 
 /** Formats the errors of several families as one message. */
-export function familyFaults(faults: ReadonlyMap<Family, string>): string {
-  const families = new Map<string, Family[]>();
+export function familyFaults(faults: ReadonlyMap<string, string>): string {
+  const families = new Map<string, string[]>();
   for (const [family, detail] of faults) families.set(detail, [...(families.get(detail) ?? []), family]);
   return [...families].map(([detail, names]) => `${names.join(', ')}: ${detail}`).join('; ');
 }

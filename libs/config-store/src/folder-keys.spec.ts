@@ -1,12 +1,12 @@
 import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { expect, onTestFinished, test } from 'vitest';
 import { ALL_FAMILIES, ConfigStore, MemoryCopy } from './index.ts';
-import { kvKeyOf } from './layout.ts';
+import { RINGWATCH } from './ringwatch-namespace.ts';
 import { STORAGE } from './write/writer.suite.ts';
 
 test("the folder keys of Consul's web page are not documents", async () => {
   const kv = await EmbeddedConsul.open();
-  const folders = ALL_FAMILIES.map((family) => kvKeyOf(family, ''));
+  const folders = ALL_FAMILIES.map((family) => RINGWATCH.kvKeyOf(family, ''));
   for (const key of ['ringwatch/config/', 'ringwatch/config/routes/old/', ...folders]) await kv.put(key, '');
   const store = new ConfigStore({ kv, copy: new MemoryCopy() });
   onTestFinished(() => store.close());

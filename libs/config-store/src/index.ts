@@ -1,3 +1,6 @@
+export { defineNamespace, type NamespaceDefinition } from './define-namespace.ts';
+export type { FamilySchema, FamilySchemas } from './family-schema.ts';
+export { DOCUMENT_BYTES_MAX, DOCUMENTS_MAX, type Namespace } from './namespace.ts';
 export { followAccess, type AccessFollower } from './follow-access.ts';
 export { ConfigReader, type ConfigReaderOptions, type ConfigReading } from './config-reader.ts';
 export { abbreviateList, describeSourceProblem, type SourceStatus } from './source-status.ts';
@@ -25,9 +28,7 @@ export { RedisCopy, type RedisCopyOptions } from './redis-copy.ts';
 export {
   ACCESS_KEY,
   ALL_FAMILIES,
-  DOCUMENT_BYTES_MAX,
   RULE_DOCUMENTS_MAX,
-  DOCUMENTS_MAX,
   FAMILIES,
   familySchema,
   QUERY_DOCUMENTS_MAX,
@@ -52,6 +53,7 @@ export type { ModeOptions, ModeSwitch } from './mode/mode-switch.ts';
 export type { Drift } from './drift.ts';
 export { ConfigRelay, type ConfigRelayOptions, type RelayReport } from './config-relay.ts';
 export { MemoryCopy, type CopyListener, type CopyState, type ConfigCopy } from './config-copy.ts';
-export { CONFIG_PREFIX, BOOTSTRAP_KEY, META_KEY, type ConfigDocument } from './document.ts';
+export { BOOTSTRAP_KEY, type ConfigDocument } from './document.ts';
+export { CONFIG_PREFIX, META_KEY } from './layout.ts';
 export { canonicalJson, hashOf, type JsonValue } from './canonical-json.ts';
 export type { Source } from './document-table.ts';

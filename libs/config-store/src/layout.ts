@@ -6,31 +6,44 @@
  */
 import type { KvEntry, KvListing } from '@ringwatch/consul-client';
 import { canonicalJson } from './canonical-json.ts';
-import { isQueryFamily, type Family, type QueryFamily } from './families.ts';
 
-export { isQueryFamily, QUERY_FAMILIES, type QueryFamily } from './families.ts';
+/** The Consul keys that every namespace has. */
+export interface Layout {
+  /** The prefix of the shared families and of the epoch. */
+  readonly configPrefix: string;
+  /** The key of the epoch record. No family can have its name. */
+  readonly metaKey: string;
+  readonly historyPrefix: string;
+  /** The key of the read mode. */
+  readonly modeKey: string;
+}
 
-/** The prefix of ringwatch's own families and of the epoch. */
-export const CONFIG_PREFIX = 'ringwatch/config/';
+export function layoutOf(prefix: string): Layout {
+  return {
+    configPrefix: `${prefix}/config/`,
+    metaKey: `${prefix}/config/.meta`,
+    historyPrefix: `${prefix}/history/`,
+    modeKey: `${prefix}/mode`,
+  };
+}
+
+export const RINGWATCH_PREFIX = 'ringwatch';
+/** The {@link Layout} of ringwatch's namespace. */
+export const {
+  configPrefix: CONFIG_PREFIX,
+  metaKey: META_KEY,
+  historyPrefix: HISTORY_PREFIX,
+  modeKey: MODE_KEY,
+} = layoutOf(RINGWATCH_PREFIX);
 /** The prefix of the documents of the query families. */
 export const QUERY_PREFIX = 'ringwatch/query/';
 export const HEAD_PREFIX = 'ringwatch/query-head/';
-const ROOT_PREFIX = 'ringwatch/';
-export const DASHBOARD_PREFIX = `${ROOT_PREFIX}dashboards/`;
-export const HISTORY_PREFIX = 'ringwatch/history/';
-/** The key of the read mode. */
-export const MODE_KEY = 'ringwatch/mode';
+export const DASHBOARD_PREFIX = 'ringwatch/dashboards/';
 
 const HEAD_FORMAT = 1;
 /** Holds the 30 keys of a full transaction at their maximum length, and keeps a head under 4 KiB. */
 const RECENT_BYTES_MAX = 3_960;
 const RECENT_KEYS_MAX = 60;
-
-/** The Consul key of a document. An empty `key` gives the prefix of the family. */
-export function kvKeyOf(family: Family, key: string): string {
-  if (family === 'dashboards') return `${DASHBOARD_PREFIX}${key}`;
-  return `${isQueryFamily(family) ? QUERY_PREFIX : CONFIG_PREFIX}${family}/${key}`;
-}
 
 /** Removes the keys that only mark a folder, as Consul's web page creates them. They are never documents. */
 export function withoutFolders(listing: KvListing): KvListing {
@@ -39,17 +52,12 @@ export function withoutFolders(listing: KvListing): KvListing {
 
 /** Returns `family/key` for the Consul key of a document. */
 export function idOfKvKey(kvKey: string): string {
-  if (kvKey.startsWith(DASHBOARD_PREFIX)) return kvKey.slice(ROOT_PREFIX.length);
-  return kvKey.slice((kvKey.startsWith(QUERY_PREFIX) ? QUERY_PREFIX : CONFIG_PREFIX).length);
+  const segments = kvKey.split('/');
+  return segments.slice(kvKey.startsWith(DASHBOARD_PREFIX) ? 1 : 2).join('/');
 }
 
-export function headKeyOf(family: QueryFamily): string {
+export function headKeyOf(family: string): string {
   return `${HEAD_PREFIX}${family}`;
-}
-
-/** The prefix of a document's history records. */
-export function historyPrefixOf(family: Family, key: string): string {
-  return `${HISTORY_PREFIX}${family}/${key}/`;
 }
 
 /** The summary of a query family. Every transaction that changes the family also writes its head. */

@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { ConsulKv, type ConsulOptions } from '@ringwatch/consul-client';
 import { silentLogger, type Logger } from '@ringwatch/kernel';
 import { ConfigReader } from './config-reader.ts';
-import { checkFamily, type Family } from './families.ts';
+import type { Family } from './families.ts';
 import { RedisCopy } from './redis-copy.ts';
+import { RINGWATCH } from './ringwatch-namespace.ts';
 
 export interface OpenConfigReaderOptions {
   /** Consul, or a config-sync with the embedded store. If absent, it is not followed. */
@@ -24,7 +25,7 @@ export interface OpenConfigReaderOptions {
  */
 export async function openConfigReader(options: OpenConfigReaderOptions): Promise<ConfigReader> {
   const { consul, redisUrl, folder, families, logger = silentLogger } = options;
-  for (const family of families ?? []) checkFamily(family); // Before any connection is opened.
+  for (const family of families ?? []) RINGWATCH.checkFamily(family); // Before any connection is opened.
   await mkdir(folder, { recursive: true });
   const kv = consul === undefined ? undefined : new ConsulKv(consul);
   const copy = redisUrl === undefined ? undefined : new RedisCopy({ url: redisUrl, logger });

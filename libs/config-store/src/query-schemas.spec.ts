@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { checkValue } from './families.ts';
 import { parseStorageAddress } from './query-schemas.ts';
+import { RINGWATCH } from './ringwatch-namespace.ts';
 
 test.each([
   ['db-1:8086', { scheme: undefined, host: 'db-1', port: 8086 }],
@@ -22,7 +22,7 @@ test.each([
   'redis://db',
   'http://[:]:1',
 ])('%s is refused without being repeated', (address) => {
-  expect(() => checkValue('query-storages', { type: 'influxdb', address })).toThrow(
+  expect(() => RINGWATCH.checkValue('query-storages', { type: 'influxdb', address })).toThrow(
     /^(?!.*secret).*address: /,
   );
 });
@@ -30,11 +30,11 @@ test.each([
 test.each(['', '.', '..', '../a', 'a/b', '/a', 'a\\b', 'a\n', 'a\0', 'C:a'])(
   'the credentials name %j is refused',
   (credentials) => {
-    expect(() => checkValue('query-storages', { type: 'a', address: 'a:1', credentials })).toThrow(
+    expect(() => RINGWATCH.checkValue('query-storages', { type: 'a', address: 'a:1', credentials })).toThrow(
       'credentials',
     );
     expect(() =>
-      checkValue('storage-clusters', { mode: 'standalone', addresses: ['a:1'], credentials }),
+      RINGWATCH.checkValue('storage-clusters', { mode: 'standalone', addresses: ['a:1'], credentials }),
     ).toThrow('credentials');
   },
 );

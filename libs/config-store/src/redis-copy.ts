@@ -28,7 +28,7 @@ import {
 import { hashOf } from './canonical-json.ts';
 import type { ConfigDocument } from './document.ts';
 import type { CopyListener, ConfigCopy, CopyState } from './config-copy.ts';
-import { isQueryFamily, type Family } from './families.ts';
+import { isQueryFamily } from './families.ts';
 import { ClusterConnection } from './redis/cluster-connection.ts';
 import type { CopyConnection } from './redis/copy-connection.ts';
 import { PrimaryConnection } from './redis/primary-connection.ts';
@@ -39,14 +39,15 @@ const FIRST_ATTEMPT_MS = 1_500;
 export interface RedisCopyOptions {
   /** A server, a Sentinel group or a Redis Cluster, for example `redis://127.0.0.1:6379`. */
   readonly url: string;
-  /** Deployment prefix of all keys. Default none. */
-  readonly prefix?: string;
+  /** The prefix of all keys. A namespace of `defineNamespace` requires its own. Default none. */
+  readonly prefix?: string | undefined;
   readonly logger?: Logger;
   readonly clock?: Clock;
 }
 
 /** All documents in a Redis. `close` ends its connections. */
 export class RedisCopy implements ConfigCopy {
+  readonly prefix: string;
   readonly #keys: Keyspace;
   readonly #clock: Clock;
   readonly #connection: CopyConnection;
@@ -57,6 +58,7 @@ export class RedisCopy implements ConfigCopy {
   constructor({ url, prefix, logger = silentLogger, clock = systemClock }: RedisCopyOptions) {
     const isCluster = parseRedisUrl(url).mode === 'cluster';
     this.#keys = new Keyspace({ isConfigTagged: isCluster, ...(prefix !== undefined && { prefix }) });
+    this.prefix = prefix ?? '';
     this.#clock = clock;
     const onAttempt = (): void => this.#onAttempt();
     const options = { url, commands: commandsOf(this.#keys), onAttempt, clock, logger };
@@ -81,11 +83,11 @@ export class RedisCopy implements ConfigCopy {
     return readFenceConfig(await this.#evaluate(FENCE_CONFIG, call));
   }
 
-  read(family: Family): Promise<readonly ConfigDocument[]> {
+  read(family: string): Promise<readonly ConfigDocument[]> {
     return this.#readFamily(family);
   }
 
-  async readDocuments(family: Family, keys: readonly string[]): Promise<readonly ConfigDocument[]> {
+  async readDocuments(family: string, keys: readonly string[]): Promise<readonly ConfigDocument[]> {
     return keys.length === 0 ? [] : this.#readFamily(family, keys.map(encodeName));
   }
 
@@ -132,7 +134,7 @@ export class RedisCopy implements ConfigCopy {
     return this.#connection.call('eval', [lua, keys.length, ...keys, ...args]);
   }
 
-  async #readFamily(family: Family, fields?: readonly string[]): Promise<readonly ConfigDocument[]> {
+  async #readFamily(family: string, fields?: readonly string[]): Promise<readonly ConfigDocument[]> {
     const keys = [
       this.#keys.config(family),
       this.#keys.configVersions(family),
@@ -167,7 +169,7 @@ function commandsOf(keys: Keyspace): readonly RedisCommand[] {
 
 /** Builds a document from its fields in the hashes of values, versions and tombstones. */
 function documentOf(
-  family: Family,
+  family: string,
   field: string,
   [text, versionText = '', deletedAtMs]: readonly (string | undefined)[],
 ): ConfigDocument {

@@ -12,18 +12,17 @@ import type { KvEntry, KvStore } from '@ringwatch/consul-client';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { verifiedListing } from './config-listing.ts';
 import {
-  CONFIG_PREFIX,
   decodeEpoch,
   decodeListing,
   type Stamp,
   encodeEpoch,
   EPOCH_UNREADABLE,
-  META_KEY,
   type AuthorityState,
   type ConfigDocument,
 } from './document.ts';
-import { FAMILIES, type Family } from './families.ts';
-import { HISTORY_REMEDY, listRecords, versionsOf, type HistoryVersion } from './history/history.ts';
+import { describeHistoryRemedy, listRecords, versionsOf, type HistoryVersion } from './history/history.ts';
+import type { Namespace, NamespaceKv } from './namespace.ts';
+import { RINGWATCH } from './ringwatch-namespace.ts';
 import { ABSENT, type Change, type Read } from './write/change.ts';
 import { checkCount, guard } from './write/guards.ts';
 import { ensureEpoch, listFamily, readDocuments, readFamily } from './write/read-documents.ts';
@@ -33,16 +32,19 @@ export type { Read };
 
 /** Reads and writes documents in the source of truth. */
 export class SourceOfTruth {
-  readonly #kv: KvStore;
+  readonly #store: NamespaceKv;
   readonly #transactions: Transactions;
 
-  constructor(kv: KvStore) {
-    this.#kv = kv;
-    this.#transactions = new Transactions(kv);
+  constructor(
+    kv: KvStore,
+    readonly namespace: Namespace = RINGWATCH,
+  ) {
+    this.#store = { kv, namespace };
+    this.#transactions = new Transactions(this.#store);
   }
 
   /** @throws {Fault} `unavailable` while the store cannot be reached. */
-  async read(family: Family, key: string): Promise<Read> {
+  async read(family: string, key: string): Promise<Read> {
     return (await this.readAll([{ family, key }]))[0]?.read ?? ABSENT;
   }
 
@@ -50,40 +52,46 @@ export class SourceOfTruth {
   readAll<T extends Pick<Change, 'family' | 'key'>>(
     names: readonly T[],
   ): Promise<readonly (T & { readonly read: Read })[]> {
-    return readDocuments(this.#kv, names);
+    return readDocuments(this.#store, names);
   }
 
   /** Like {@link read}, for every stored key of a family. */
-  readFamily(family: Family): Promise<ReadonlyMap<string, Read>> {
-    return readFamily(this.#kv, family);
+  readFamily(family: string): Promise<ReadonlyMap<string, Read>> {
+    return readFamily(this.#store, family);
   }
 
   /**
-   * Lists the documents of `FAMILIES`, or only those of `family` if that is another family.
+   * Lists the documents of the shared families, or only those of `family` if that is another family.
    * @throws {Fault} `unavailable` while the store cannot be reached.
    */
-  async list(family?: Family): Promise<AuthorityState> {
-    if (family === undefined || FAMILIES.includes(family))
-      return decodeListing(await verifiedListing(this.#kv).list(CONFIG_PREFIX));
-    const { entries, index } = await listFamily(this.#kv, family);
-    const meta = await this.#kv.get(META_KEY);
-    return decodeListing({ entries: meta === undefined ? entries : [meta, ...entries], index });
+  async list(family?: string): Promise<AuthorityState> {
+    if (family === undefined || this.namespace.sharedFamilies.includes(family))
+      return decodeListing(
+        this.namespace,
+        await verifiedListing(this.#store).list(this.namespace.layout.configPrefix),
+      );
+    const { entries, index } = await listFamily(this.#store, family);
+    const meta = await this.#store.kv.get(this.namespace.layout.metaKey);
+    return decodeListing(this.namespace, {
+      entries: meta === undefined ? entries : [meta, ...entries],
+      index,
+    });
   }
 
   /**
    * The last versions of a document, newest first, numbered in the current epoch.
    * @throws {Fault} `unavailable` while the store cannot be reached; `permission_denied`.
    */
-  async history(family: Family, key: string): Promise<readonly HistoryVersion[]> {
+  async history(family: string, key: string): Promise<readonly HistoryVersion[]> {
     // The document is read first, so that it is never newer than the records.
     const { document } = await this.read(family, key);
-    const records = await listRecords(this.#kv, { family, key }).catch((cause: unknown) => {
+    const records = await listRecords(this.#store, { family, key }).catch((cause: unknown) => {
       if (toFault(cause).code !== 'permission_denied') throw cause;
-      const detail = `Consul denies the history of ${family}/${key}; ${HISTORY_REMEDY}`;
+      const detail = `Consul denies the history of ${family}/${key}; ${describeHistoryRemedy(this.namespace)}`;
       throw new Fault('permission_denied', detail, { reason: 'history_denied', cause });
     });
     if (document === undefined && records.length === 0) return [];
-    return versionsOf(records, document, document?.version.epoch ?? (await ensureEpoch(this.#kv)));
+    return versionsOf(records, document, document?.version.epoch ?? (await ensureEpoch(this.#store)));
   }
 
   /**
@@ -91,7 +99,7 @@ export class SourceOfTruth {
    * @throws {Fault} as {@link commit}.
    */
   async write(
-    family: Family,
+    family: string,
     key: string,
     text: string | undefined,
     stamp: Stamp,
@@ -111,12 +119,12 @@ export class SourceOfTruth {
 
   /** @throws {Fault} if `changes` would overfill a family or leave a query route without its storage. */
   async check(changes: readonly Change[]): Promise<void> {
-    await guard(this.#kv, changes);
+    await guard(this.#store, changes);
   }
 
   /** @throws {Fault} `resource_exhausted` if writing the document of `read` would overfill its family. */
-  async checkCapacity(family: Family, read: Read): Promise<void> {
-    if (read.cas === 0) checkCount(family, (await this.readFamily(family)).size + 1);
+  async checkCapacity(family: string, read: Read): Promise<void> {
+    if (read.cas === 0) checkCount(this.namespace, family, (await this.readFamily(family)).size + 1);
   }
 
   /**
@@ -149,12 +157,17 @@ export class SourceOfTruth {
 
   async #raiseEpoch(epoch: number, read: (meta: KvEntry) => number): Promise<number> {
     for (;;) {
-      const meta = await this.#kv.get(META_KEY);
+      const meta = await this.#store.kv.get(this.namespace.layout.metaKey);
       const current = meta === undefined ? 0 : read(meta);
       if (current >= epoch) return current;
       // If the compare-and-set fails, another process raised the epoch. It grows each round, so the loop
       // ends.
-      if (await this.#kv.put(META_KEY, encodeEpoch(epoch), { cas: meta?.modifyIndex ?? 0 })) return epoch;
+      if (
+        await this.#store.kv.put(this.namespace.layout.metaKey, encodeEpoch(epoch), {
+          cas: meta?.modifyIndex ?? 0,
+        })
+      )
+        return epoch;
     }
   }
 }

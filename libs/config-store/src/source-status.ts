@@ -1,4 +1,3 @@
-import type { Family } from './families.ts';
 import type { Source } from './document-table.ts';
 
 /** The status of a configuration source. */
@@ -7,7 +6,7 @@ export interface SourceStatus {
   /** Undefined while the source responds. */
   readonly fault: string | undefined;
   /** The families whose last listing was ignored because it lacked too many documents. */
-  readonly held: readonly Family[];
+  readonly held: readonly string[];
   /** One message per unreadable document, most likely the result of a manual edit. */
   readonly unreadable: readonly string[];
   /** The id (`family/key`) for each message of `unreadable`. Absent if there are none. */

@@ -1,7 +1,7 @@
 /** `config set`, `unset` and `get --effective`, and the difference of a write, over the real write checks. */
 import { text } from 'node:stream/consumers';
 import type { Family } from '@ringwatch/config-store';
-import { checkValue, normalizeDocument } from '@ringwatch/config-store/internal';
+import { RINGWATCH, normalizeDocument } from '@ringwatch/config-store/internal';
 import type { Fault } from '@ringwatch/kernel';
 import { EXIT } from '@ringwatch/operator-client';
 import { describe, expect, test } from 'vitest';
@@ -40,7 +40,7 @@ async function startServer(initial: Record<string, object>) {
     const body = await text(request);
     const value = body === '' ? undefined : normalizeDocument(family as Family, key, JSON.parse(body));
     try {
-      if (value !== undefined) checkValue(family as Family, value);
+      if (value !== undefined) RINGWATCH.checkValue(family, value);
     } catch (error) {
       return { status: 400, reason: 'document_invalid', detail: (error as Fault).detail };
     }
@@ -194,7 +194,7 @@ describe('config get --effective', () => {
       nodeExporterAliases: true,
       limits: { metricsPerReportMax: 2_000 },
     });
-    expect(() => checkValue('brokers', value)).not.toThrow();
+    expect(() => RINGWATCH.checkValue('brokers', value)).not.toThrow();
     const { error } = await config('get', SETTINGS);
     expect(error).toMatchObject({ exitCode: EXIT.failed, message: expect.stringContaining('--effective') });
   });

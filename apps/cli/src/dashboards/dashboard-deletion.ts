@@ -1,5 +1,5 @@
 /** `ringwatch dashboards delete`. */
-import { checkKey } from '@ringwatch/config-store/internal';
+import { RINGWATCH } from '@ringwatch/config-store/internal';
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { asLines, Failure, plural, type BrokerApi } from '@ringwatch/operator-client';
 import type { CommandContext } from '../command-context.ts';
@@ -41,7 +41,7 @@ export async function deleteDashboards(
 }
 
 async function readSaved(gateway: BrokerApi, key: string): Promise<Saved> {
-  checkKey('dashboards', key);
+  RINGWATCH.checkKey('dashboards', key);
   const reading = requestGateway<GatewayResponses['getDashboard']>(gateway, 'GET', `dashboards/${key}`);
   const { version, value } = await reading.catch((error: Failure) => {
     if (error.reason !== 'document_missing') throw error;

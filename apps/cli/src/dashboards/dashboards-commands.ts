@@ -1,5 +1,5 @@
 /** `ringwatch dashboards`: imports, lists and deletes saved dashboards. */
-import { checkKey } from '@ringwatch/config-store/internal';
+import { RINGWATCH } from '@ringwatch/config-store/internal';
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { asLines, EXIT, Failure, plural, showProgress } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
@@ -70,7 +70,7 @@ async function importDashboards(
       `--key names one dashboard, but found ${files.length} files; name one file`,
       EXIT.usage,
     );
-  if (key !== undefined) checkKey('dashboards', key);
+  if (key !== undefined) RINGWATCH.checkKey('dashboards', key);
   const run = new DashboardImport(await gatewayOf(flags, api), flags);
   const { dashboards, errors } = run;
   try {

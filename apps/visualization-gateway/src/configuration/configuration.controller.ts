@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Header, Headers, Param, Query } from '@nestjs/common';
 import { ALL_FAMILIES } from '@ringwatch/config-store';
-import { checkKey, familyOfId, pageOfDocuments } from '@ringwatch/config-store/internal';
+import { RINGWATCH, familyOfId, pageOfDocuments } from '@ringwatch/config-store/internal';
 import { Fault } from '@ringwatch/kernel';
 import { checkQuery } from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
@@ -94,7 +94,7 @@ export class ConfigurationController {
   ): Promise<z.output<typeof schemas.historyResponse>> {
     const family = this.#admit(name, headers);
     // A valid key has no slash and is not a dot segment, so it cannot address another family.
-    checkKey(family, key);
+    RINGWATCH.checkKey(family, key);
     const path = `config/${family}/${encodeURIComponent(key)}/history`;
     return this.api.get(path, schemas.historyResponse, { headers, signal });
   }

@@ -16,6 +16,7 @@ import { DocumentTable } from '../document-table.ts';
 import { idOf, type ConfigDocument } from '../document.ts';
 import { ALL_FAMILIES } from '../families.ts';
 import { isAhead, nextEpoch } from '../relay/rollback.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { SimulatedClock } from '../simulation/clock.suite.ts';
 import { SourceOfTruth } from '../source-of-truth.ts';
 import { formatVersion } from '../version.ts';
@@ -32,7 +33,7 @@ export class Installation {
   readonly events = { copies: 0, resumedCopies: 0, crashes: 0, warnings: 0, returns: 0, wipes: 0 };
   readonly #random: SeededRandom;
   readonly #clock = new SimulatedClock();
-  readonly #snapshot = new DocumentTable();
+  readonly #snapshot = new DocumentTable(RINGWATCH.families);
   readonly #embedded: KvStore;
   #consul: KvStore;
   #phase: CarryOverPhase | undefined;

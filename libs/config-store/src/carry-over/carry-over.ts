@@ -12,7 +12,8 @@
  */
 import type { KvStore } from '@ringwatch/consul-client';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { encodeEpoch, idOf, META_KEY, type ConfigDocument } from '../document.ts';
+import { encodeEpoch, idOf, type ConfigDocument } from '../document.ts';
+import { META_KEY } from '../layout.ts';
 import { SourceOfTruth } from '../source-of-truth.ts';
 import { abbreviateList } from '../source-status.ts';
 import { compareVersions } from '../version.ts';

@@ -12,6 +12,7 @@ import {
   QUERY_PREFIX,
   withoutFolders,
 } from '../layout.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 
 const DOCUMENT_PREFIXES = [CONFIG_PREFIX, QUERY_PREFIX, DASHBOARD_PREFIX];
 /** All prefixes that config-sync writes. Its Consul policy grants no common prefix. */
@@ -34,7 +35,10 @@ export async function listPrefix(kv: KvStore, prefix: string): Promise<readonly 
 export async function readContents(embedded: KvStore): Promise<EmbeddedContents> {
   const listings = await Promise.all(OWN_PREFIXES.map((prefix) => listPrefix(embedded, prefix)));
   const entries = listings.flat();
-  const state = decodeListing({ entries: entries.filter(({ key }) => isDocumentKey(key)), index: 0 });
+  const state = decodeListing(RINGWATCH, {
+    entries: entries.filter(({ key }) => isDocumentKey(key)),
+    index: 0,
+  });
   return { ...state, entries };
 }
 

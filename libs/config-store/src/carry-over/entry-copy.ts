@@ -11,9 +11,8 @@
  */
 import { OPERATIONS_MAX, type KvEntry, type KvOperation, type KvStore } from '@ringwatch/consul-client';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { META_KEY } from '../document.ts';
 import { decodeRecord, withRecordIndex } from '../history/history.ts';
-import { HISTORY_PREFIX, idOfKvKey } from '../layout.ts';
+import { META_KEY, HISTORY_PREFIX, idOfKvKey } from '../layout.ts';
 import { BATCH_BYTES_MAX, operationBytes } from '../write/change.ts';
 import { isDocumentKey, listPrefix, OWN_PREFIXES } from './embedded-contents.ts';
 

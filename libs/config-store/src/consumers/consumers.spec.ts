@@ -4,7 +4,8 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { describe, expect, test, vi } from 'vitest';
 import { ConfigReader } from '../config-reader.ts';
 import { ConfigStore } from '../config-store.ts';
-import { kvKeyOf, type ConfigDocument } from '../document.ts';
+import type { ConfigDocument } from '../document.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { ConsumerTable, CONSUMERS_MAX, EXPIRE_AFTER_MS, SILENT_AFTER_MS } from './consumer-table.ts';
 import { listRejections, summariseFamily, type VersionReport } from './version-report.ts';
 import { REPORT_INTERVAL_MS, reportVersions, STOP_TIMEOUT_MS } from './version-reporter.ts';
@@ -120,7 +121,7 @@ describe('reportVersions', () => {
     await store.putJson('brokers', 'settings', { intervalMs: 2_000 });
     await vi.waitUntil(() => reader.get('brokers', 'settings').value, { timeout: 15_000 });
     await expectState({ state: 'current' });
-    await kv.put(kvKeyOf('brokers', 'settings'), 'garbage');
+    await kv.put(RINGWATCH.kvKeyOf('brokers', 'settings'), 'garbage');
     await vi.waitUntil(() => reader.sources[0]?.unreadable.length, { timeout: 15_000 });
     await expectState({ state: 'rejecting', rejected: [{ id: 'brokers/settings' }] });
     expect(clock.monotonicMs() - startMs).toBeLessThan(REPORT_INTERVAL_MS);

@@ -5,6 +5,7 @@
 import type { KvEntry, KvStore } from '@ringwatch/consul-client';
 import { decodeEntry } from '../document.ts';
 import { valueOf } from '../families.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { listFamily } from '../write/read-documents.ts';
 
 export interface DashboardSummary {
@@ -36,7 +37,7 @@ export class DashboardIndex {
 
   /** Returns the summaries, sorted by key. @throws {Fault} `unavailable` while the store is unreachable. */
   async list(): Promise<DashboardSummary[]> {
-    const { entries } = await listFamily(this.#kv, 'dashboards');
+    const { entries } = await listFamily({ kv: this.#kv, namespace: RINGWATCH }, 'dashboards');
     this.#entries = new Map(entries.map((entry) => [entry.key, this.#decode(entry)]));
     return [...this.#entries.values()].flatMap(({ summary }) => summary ?? []);
   }
@@ -49,7 +50,7 @@ export class DashboardIndex {
 
 function summarise(entry: KvEntry): DashboardSummary | undefined {
   try {
-    const { key, text, hash } = decodeEntry(entry, ANY_EPOCH);
+    const { key, text, hash } = decodeEntry(RINGWATCH, entry, ANY_EPOCH);
     if (text === undefined) return undefined;
     const { title, tags = [], uid } = valueOf('dashboards', text);
     return { key, title, tags, uid: typeof uid === 'string' ? uid : undefined, hash };

@@ -2,7 +2,8 @@ import type { KvStore } from '@ringwatch/consul-client';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { encodeEnvelope } from '../document.ts';
 import { NO_VERSION, type ConfigWriter } from '../index.ts';
-import { HISTORY_PREFIX, kvKeyOf } from '../layout.ts';
+import { HISTORY_PREFIX } from '../layout.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { observedWriter, routeTo, STORAGE, type ObservedWriter, type OpenKv } from '../write/writer.suite.ts';
 
 let kv: KvStore;
@@ -53,7 +54,10 @@ function records(): void {
 
   test('a version that an earlier release wrote is listed, and recorded when it is replaced', async () => {
     await writer.put('feature-flags', 'a', flag(1));
-    await kv.put(kvKeyOf('feature-flags', 'a'), encodeEnvelope(JSON.stringify(flag(2)), { atMs: 5 }));
+    await kv.put(
+      RINGWATCH.kvKeyOf('feature-flags', 'a'),
+      encodeEnvelope(JSON.stringify(flag(2)), { atMs: 5 }),
+    );
     const before = await writer.history('feature-flags', 'a');
     await writer.put('feature-flags', 'a', flag(3));
     expect(await values()).toEqual([3, 2, 1].map(flag));
@@ -62,7 +66,7 @@ function records(): void {
 
   test('the history continues after its document was deleted directly in Consul', async () => {
     for (const at of [1, 2]) await writer.put('feature-flags', 'a', flag(at));
-    await kv.delete(kvKeyOf('feature-flags', 'a'));
+    await kv.delete(RINGWATCH.kvKeyOf('feature-flags', 'a'));
     await writer.put('feature-flags', 'a', flag(3));
     expect(await values()).toEqual([3, 2, 1].map(flag));
   });

@@ -7,18 +7,20 @@
  *
  * Tested by history.suite.ts.
  */
-import { EVICTABLE_FLAGS, type KvEntry, type KvOperation, type KvStore } from '@ringwatch/consul-client';
+import { EVICTABLE_FLAGS, type KvEntry, type KvOperation } from '@ringwatch/consul-client';
 import { Fault } from '@ringwatch/kernel';
 import { canonicalJson } from '../canonical-json.ts';
 import type { ConfigDocument, Stamp } from '../document.ts';
-import { HISTORY_PREFIX, historyPrefixOf } from '../layout.ts';
+import type { Namespace, NamespaceKv } from '../namespace.ts';
 import type { ConfigVersion } from '../version.ts';
 
 export const HISTORY_VERSIONS_MAX = 50;
 const REASON_CHARS_MAX = 1_000;
 const FORMAT = 1;
 
-export const HISTORY_REMEDY = `grant the Consul token write on key_prefix "${HISTORY_PREFIX}"`;
+export function describeHistoryRemedy({ layout }: Namespace): string {
+  return `grant the Consul token write on key_prefix "${layout.historyPrefix}"`;
+}
 
 type Named = Pick<ConfigDocument, 'family' | 'key'>;
 
@@ -52,17 +54,29 @@ export function checkReason(reason: unknown): string | undefined {
 }
 
 /** The operation that stores a record in its slot of the ring. */
-export function putRecord({ family, key }: Named, record: HistoryRecord): KvOperation & { kind: 'put' } {
+export function putRecord(
+  namespace: Namespace,
+  { family, key }: Named,
+  record: HistoryRecord,
+): KvOperation & { kind: 'put' } {
   const { revision, text, atMs, by, reason, index } = record;
   const slot = String(revision % HISTORY_VERSIONS_MAX).padStart(2, '0');
   const content = text === undefined ? undefined : (JSON.parse(text) as unknown);
   const value = JSON.stringify({ format: FORMAT, revision, index, atMs, by, reason, value: content });
-  return { kind: 'put', key: `${historyPrefixOf(family, key)}${slot}`, value, flags: EVICTABLE_FLAGS };
+  return {
+    kind: 'put',
+    key: `${namespace.historyPrefixOf(family, key)}${slot}`,
+    value,
+    flags: EVICTABLE_FLAGS,
+  };
 }
 
 /** Lists the readable records of a document, newest first. */
-export async function listRecords(kv: KvStore, { family, key }: Named): Promise<readonly HistoryRecord[]> {
-  const { entries } = await kv.list(historyPrefixOf(family, key));
+export async function listRecords(
+  { kv, namespace }: NamespaceKv,
+  { family, key }: Named,
+): Promise<readonly HistoryRecord[]> {
+  const { entries } = await kv.list(namespace.historyPrefixOf(family, key));
   return entries.flatMap((entry) => decodeRecord(entry) ?? []).sort((a, b) => b.revision - a.revision);
 }
 

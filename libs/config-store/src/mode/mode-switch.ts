@@ -1,9 +1,8 @@
 /** Reads and switches the read mode. Tested by redis-first.spec.ts. */
-import type { KvStore } from '@ringwatch/consul-client';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import type { ConfigRelay } from '../config-relay.ts';
-import { MODE_KEY } from '../layout.ts';
-import { decodeMode, READ_MODES, writeMode, type ModeRecord, type ReadMode } from './read-mode.ts';
+import type { NamespaceKv } from '../namespace.ts';
+import { READ_MODES, readMode, writeMode, type ModeRecord, type ReadMode } from './read-mode.ts';
 
 /** For this long after a mismatch, a switch to `redis-first` must be forced. */
 const MISMATCH_RECENT_MS = 300_000;
@@ -18,14 +17,14 @@ export interface ModeOptions {
 export class ModeSwitch {
   /** @param relay undefined if there is no Redis copy. */
   constructor(
-    private readonly kv: KvStore,
+    private readonly store: NamespaceKv,
     private readonly relay: ConfigRelay | undefined,
     private readonly clock: Clock,
   ) {}
 
   /** @throws {Fault} `unavailable` while the source of truth cannot be reached. */
-  async get(): Promise<ModeRecord> {
-    return decodeMode(await this.kv.get(MODE_KEY));
+  get(): Promise<ModeRecord> {
+    return readMode(this.store);
   }
 
   /**
@@ -42,7 +41,7 @@ export class ModeSwitch {
     if (current.mode === mode) return current;
     if (mode === 'redis-first') await this.#checkCopy(force);
     const record = { mode, atMs: this.clock.nowMs(), ...(by !== undefined && { by }) };
-    await writeMode(this.kv, record);
+    await writeMode(this.store, record);
     this.relay?.setMode(mode);
     return record;
   }

@@ -1,7 +1,7 @@
 /** The read mode, which is stored in the source of truth and reaches readers through the Redis copy. */
-import type { KvEntry, KvStore } from '@ringwatch/consul-client';
+import type { KvEntry } from '@ringwatch/consul-client';
 import { canonicalJson } from '../canonical-json.ts';
-import { MODE_KEY } from '../layout.ts';
+import type { NamespaceKv } from '../namespace.ts';
 
 const FORMAT = 1;
 
@@ -28,6 +28,10 @@ export function decodeMode(entry: KvEntry | undefined): ModeRecord {
   }
 }
 
-export async function writeMode(kv: KvStore, record: ModeRecord): Promise<void> {
-  await kv.put(MODE_KEY, canonicalJson({ format: FORMAT, ...record }));
+export async function readMode({ kv, namespace }: NamespaceKv): Promise<ModeRecord> {
+  return decodeMode(await kv.get(namespace.layout.modeKey));
+}
+
+export async function writeMode({ kv, namespace }: NamespaceKv, record: ModeRecord): Promise<void> {
+  await kv.put(namespace.layout.modeKey, canonicalJson({ format: FORMAT, ...record }));
 }

@@ -7,21 +7,14 @@
 import { Fault, TimeSlices, toFault, type Clock } from '@ringwatch/kernel';
 import { checkDashboardBytes } from '../dashboards/dashboard-quota.ts';
 import { idOf } from '../document.ts';
-import { ALL_FAMILIES, checkFamily, checkKey, checkValue, schemaIssues, type Family } from '../families.ts';
+import { formatIssuePath, type SchemaIssue } from '../family-schema.ts';
+import type { Namespace } from '../namespace.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 import { abbreviateList } from '../source-status.ts';
 import { NO_VERSION, type ConfigVersion } from '../version.ts';
 import { ABSENT, exists, type Change, type Read } from '../write/change.ts';
 import { checkCount, createdBy } from '../write/guards.ts';
-import {
-  QUERY_REFERENCE,
-  SETTINGS_REFERENCES,
-  storageInUse,
-  targetMissing,
-  targetOf,
-  type Reference,
-} from '../write/references.ts';
-import { normalizeDocument } from '../write/normalize.ts';
+import { referencesOf, storageInUse, targetMissing, targetOf, type Reference } from '../write/references.ts';
 import { addRevocations } from '../write/revocations.ts';
 import { checkChange, type WriteChecks } from '../write/write-checks.ts';
 
@@ -58,7 +51,7 @@ export class Draft {
   readonly #changes: Change[] = [];
   /** The ids of all proposed documents, valid or not, and whether each is to exist. */
   readonly #proposed = new Map<string, boolean>();
-  readonly #stored = new Map<Family, ReadonlyMap<string, Read>>();
+  readonly #stored = new Map<string, ReadonlyMap<string, Read>>();
   /** Lets the process serve other requests between the documents of a large plan. */
   readonly #slices: TimeSlices;
 
@@ -69,20 +62,25 @@ export class Draft {
     this.#slices = new TimeSlices(clock, () => true);
   }
 
+  get namespace(): Namespace {
+    return this.authority.namespace;
+  }
+
   /** The changes in the order of writing. No route precedes its storage or outlives it. */
   get changes(): readonly Change[] {
+    const { families } = this.namespace;
     const rank = ({ family, text }: Change): number => {
       const isStorage = family === 'storage-clusters' || family === 'query-storages';
       const level = isStorage ? 0 : family === 'buckets' ? 1 : 2;
       // Deletions follow the writes, in the opposite order of levels.
       const phase = text === undefined ? 5 - level : level;
-      return phase * ALL_FAMILIES.length + ALL_FAMILIES.indexOf(family);
+      return phase * families.length + families.indexOf(family);
     };
     return this.#changes.toSorted((a, b) => rank(a) - rank(b) || (a.key < b.key ? -1 : 1));
   }
 
   /** The stored keys of a family. Each family is listed once. */
-  async stored(family: Family): Promise<ReadonlyMap<string, Read>> {
+  async stored(family: string): Promise<ReadonlyMap<string, Read>> {
     const stored = this.#stored.get(family) ?? (await this.authority.readFamily(family));
     this.#stored.set(family, stored);
     return stored;
@@ -114,15 +112,15 @@ export class Draft {
   async check(checks: WriteChecks, allowBroken: boolean): Promise<void> {
     for (const change of this.#changes) {
       await this.#slices.pause();
-      this.attempt(change, () => checkChange(change, checks, allowBroken));
+      this.attempt(change, () => checkChange(this.namespace, change, checks, allowBroken));
     }
-    for (const reference of [...SETTINGS_REFERENCES, QUERY_REFERENCE]) await this.#checkReferences(reference);
+    for (const reference of referencesOf(this.namespace)) await this.#checkReferences(reference);
     for (const [family, stored] of this.#stored) {
       const changes = this.#changes.filter((change) => change.family === family);
       const created = createdBy(changes);
       const whole = { family, key: WHOLE_FAMILY };
-      if (created > 0) this.attempt(whole, () => checkCount(family, stored.size + created));
-      if (family !== 'dashboards') continue;
+      if (created > 0) this.attempt(whole, () => checkCount(this.namespace, family, stored.size + created));
+      if (this.namespace.kindOf(family) !== 'dashboards') continue;
       let storedBytes = 0;
       for (const { document } of stored.values()) storedBytes += Buffer.byteLength(document?.text ?? '');
       // Deletions are written last, so they free no capacity for the other changes.
@@ -147,23 +145,24 @@ export class Draft {
     this.errors.push({ family, key, ...(field !== undefined && { field }), detail, reason });
   }
 
-  #checkName(named: Named): Family {
-    const family = checkFamily(named.family);
-    checkKey(family, named.key);
+  #checkName(named: Named): string {
+    const family = this.namespace.checkFamily(named.family);
+    this.namespace.checkKey(family, named.key);
     if (!this.has(named)) return family;
     const detail = 'the request names this document more than once';
     throw new Fault('invalid_argument', detail, { reason: 'document_repeated' });
   }
 
-  #textOf(family: Family, key: string, value: unknown): string | undefined {
+  #textOf(family: string, key: string, value: unknown): string | undefined {
+    const definition = this.namespace.definitionOf(family);
     let normalized: unknown;
     try {
-      normalized = normalizeDocument(family, key, value);
-      return checkValue(family, normalized);
+      normalized = definition.normalize(key, value);
+      return this.namespace.checkValue(family, normalized);
     } catch (error) {
       const { reason } = toFault(error);
       const violatesSchema = reason === 'document_invalid' && normalized !== undefined;
-      const issues = violatesSchema ? issuesOf(family, normalized) : [];
+      const issues = violatesSchema ? describeIssues(definition.findIssues(normalized)) : [];
       for (const issue of issues) this.errors.push({ family, key, ...issue, reason });
       if (issues.length === 0) this.refuse({ family, key }, error);
       return undefined;
@@ -207,12 +206,14 @@ export class Draft {
   }
 }
 
-/** Lists the fields of `value` that its schema rejects. */
-function issuesOf(family: Family, value: unknown): readonly Pick<PlanError, 'field' | 'detail'>[] {
-  const issues = schemaIssues(family, value).flatMap((issue) => {
-    if (issue.code === 'unrecognized_keys')
-      return issue.keys.map((key) => ({ field: [...issue.path, key].join('.'), detail: 'unknown field' }));
-    return { ...(issue.path.length > 0 && { field: issue.path.join('.') }), detail: issue.message };
+/** Lists the fields that a schema rejects. Zod reports all unknown fields of an object as one issue. */
+function describeIssues(issues: readonly SchemaIssue[]): readonly Pick<PlanError, 'field' | 'detail'>[] {
+  const errors = issues.flatMap((issue) => {
+    const field = formatIssuePath(issue);
+    const { code, keys = [] } = issue as { readonly code?: unknown; readonly keys?: readonly string[] };
+    if (code === 'unrecognized_keys')
+      return keys.map((key) => ({ field: field === '' ? key : `${field}.${key}`, detail: 'unknown field' }));
+    return { ...(field !== '' && { field }), detail: issue.message };
   });
-  return issues.slice(0, ISSUES_PER_DOCUMENT_MAX);
+  return errors.slice(0, ISSUES_PER_DOCUMENT_MAX);
 }

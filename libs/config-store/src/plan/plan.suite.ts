@@ -1,7 +1,7 @@
 import type { KvStore } from '@ringwatch/consul-client';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ApplyResult, ConfigWriter, PlanRequest } from '../index.ts';
-import { kvKeyOf } from '../layout.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { observedWriter, routeTo, STORAGE, type ObservedWriter, type OpenKv } from '../write/writer.suite.ts';
 
 type Documents = PlanRequest['documents'];
@@ -68,7 +68,7 @@ function writing(): void {
   });
 
   test('an unreadable document is replaced', async () => {
-    await kv.put(kvKeyOf('query-storages', 's'), 'corrupt');
+    await kv.put(RINGWATCH.kvKeyOf('query-storages', 's'), 'corrupt');
     expect((await converge({ documents: [storage('s')] })).applied).toHaveLength(1);
   });
 

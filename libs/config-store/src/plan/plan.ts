@@ -1,6 +1,6 @@
 /** Compares a desired set of documents with the stored ones. Tested by plan.suite.ts. */
 import { Fault, type Clock } from '@ringwatch/kernel';
-import { checkFamily, checkKey, type Family } from '../families.ts';
+import type { Namespace } from '../namespace.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 import type { ConfigVersion } from '../version.ts';
 import { exists, type Change } from '../write/change.ts';
@@ -20,7 +20,7 @@ export interface PlanRequest {
 }
 
 export interface PlannedChange {
-  readonly family: Family;
+  readonly family: string;
   readonly key: string;
   readonly action: 'create' | 'update' | 'delete';
   /** The version that the change replaces; `NO_VERSION` for a create. */
@@ -51,7 +51,9 @@ export async function plan(
   // A document without a value is invalid, not a deletion.
   for (const document of documents) await draft.propose(document, document.value ?? null);
   for (const name of new Set(prune)) {
-    const family = draft.attempt({ family: name, key: WHOLE_FAMILY }, () => checkFamily(name));
+    const family = draft.attempt({ family: name, key: WHOLE_FAMILY }, () =>
+      authority.namespace.checkFamily(name),
+    );
     if (family !== undefined) await pruneFamily(draft, family, force);
   }
   await draft.check(checks, allowBroken);
@@ -59,9 +61,9 @@ export async function plan(
   return { changes: errors.length > 0 ? [] : draft.changes.map(describe), unchanged, warnings, errors };
 }
 
-async function pruneFamily(draft: Draft, family: Family, force: boolean): Promise<void> {
+async function pruneFamily(draft: Draft, family: string, force: boolean): Promise<void> {
   const live = [...(await draft.stored(family))].filter(
-    ([key, read]) => exists(read) && isValidKey(family, key),
+    ([key, read]) => exists(read) && isValidKey(draft.namespace, family, key),
   );
   const pruned = live.filter(([key]) => !draft.has({ family, key }));
   for (const [key] of pruned) await draft.propose({ family, key }, undefined);
@@ -74,9 +76,9 @@ async function pruneFamily(draft: Draft, family: Family, force: boolean): Promis
 }
 
 /** A key that was written directly to Consul may be invalid. It cannot get a tombstone. */
-function isValidKey(family: Family, key: string): boolean {
+function isValidKey(namespace: Namespace, family: string, key: string): boolean {
   try {
-    checkKey(family, key);
+    namespace.checkKey(family, key);
     return true;
   } catch {
     return false;

@@ -1,16 +1,16 @@
 /**
- * Follows families in the source of truth. ringwatch's own families share one watch if all of them are
+ * Follows families in the source of truth. The shared families have one watch if all of them are
  * followed. Any other family has its own: on its head for a query family, and otherwise on its prefix.
  *
  * Tested by config-reader.spec.ts, query-families.spec.ts and family-listing.spec.ts.
  */
-import { watchPrefix, type KvListing, type KvStore } from '@ringwatch/consul-client';
+import { watchPrefix, type KvListing } from '@ringwatch/consul-client';
 import { sleep, type Clock, type Fault, type Random } from '@ringwatch/kernel';
 import { verifiedListing } from '../config-listing.ts';
 import { LARGE_LISTING } from '../dashboards/dashboard-quota.ts';
-import { decodeEpoch, decodeListing, META_KEY, type ConfigDocument } from '../document.ts';
-import { FAMILIES, isQueryFamily, type Family } from '../families.ts';
-import { CONFIG_PREFIX, DASHBOARD_PREFIX, headKeyOf, withoutFolders } from '../layout.ts';
+import { decodeEpoch, decodeListing, type ConfigDocument } from '../document.ts';
+import { DASHBOARD_PREFIX, headKeyOf, withoutFolders } from '../layout.ts';
+import type { NamespaceKv } from '../namespace.ts';
 import { listingBackoffMs, listingOptions } from './family-listing.ts';
 import { entryAt, FamilyMirror } from './family-mirror.ts';
 import type { ViewListener } from './family-view.ts';
@@ -21,8 +21,7 @@ const RELIST_MS = 600_000;
 /** Each response of a watch has all documents, and the dashboards may have several MiB. */
 const DASHBOARD_WAIT_MS = 60_000;
 
-export interface ConsulFollowerOptions {
-  readonly kv: KvStore;
+export interface ConsulFollowerOptions extends NamespaceKv {
   readonly state: SourceState;
   readonly onView: ViewListener;
   /** Called once every family has been read. */
@@ -32,25 +31,31 @@ export interface ConsulFollowerOptions {
 }
 
 export class ConsulFollower {
-  readonly #unread: Set<Family>;
+  readonly #unread: Set<string>;
   readonly #followsOwn: boolean;
 
   constructor(
-    private readonly families: readonly Family[],
+    private readonly families: readonly string[],
     private readonly options: ConsulFollowerOptions,
   ) {
     this.#unread = new Set(families);
-    this.#followsOwn = FAMILIES.every((family) => families.includes(family));
+    this.#followsOwn = options.namespace.sharedFamilies.every((family) => families.includes(family));
   }
 
   /** Follows until the signal aborts. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     if (this.families.length === 0) return;
-    const shared = this.#followsOwn ? FAMILIES.map((family) => new FamilyMirror(family)) : [];
-    const separate = this.families.filter((family) => !this.#followsOwn || !FAMILIES.includes(family));
+    const { namespace } = this.options;
+    const { configPrefix, metaKey } = namespace.layout;
+    const shared = this.#followsOwn
+      ? namespace.sharedFamilies.map((family) => new FamilyMirror(namespace, family))
+      : [];
+    const separate = this.families.filter(
+      (family) => !this.#followsOwn || !namespace.sharedFamilies.includes(family),
+    );
     let watches: { epoch: number | undefined; end: AbortController; done: Promise<unknown> } | undefined;
     const onListing = (listing: KvListing): void => {
-      const meta = entryAt(listing, META_KEY);
+      const meta = entryAt(listing, metaKey);
       const epoch = meta === undefined ? undefined : decodeEpoch(meta);
       if (this.#followsOwn) this.#acceptShared(shared, listing, epoch);
       else this.options.state.recordContact('', [], this.options.clock.nowMs());
@@ -62,19 +67,19 @@ export class ConsulFollower {
       watches = { epoch, end, done: Promise.all([watches?.done, ...running]) };
     };
     const onFault = ({ detail }: Fault): void => this.options.state.recordFault('', detail);
-    await this.#watch(this.#followsOwn ? CONFIG_PREFIX : META_KEY, onListing, onFault, signal);
+    await this.#watch(this.#followsOwn ? configPrefix : metaKey, onListing, onFault, signal);
     watches?.end.abort();
     await watches?.done;
   }
 
   #acceptShared(mirrors: readonly FamilyMirror[], listing: KvListing, epoch: number | undefined): void {
-    const { state, onView, clock } = this.options;
+    const { namespace, state, onView, clock } = this.options;
     const entries = listing.entries.filter(
       ({ key }) => !mirrors.some(({ prefix }) => key.startsWith(prefix)),
     );
-    const { unreadable } = decodeListing({ ...listing, entries });
+    const { unreadable } = decodeListing(namespace, { ...listing, entries });
     state.recordUnreadable('', new Map(unreadable.map(({ id, fault }) => [id, fault.detail])));
-    state.recordContact('', FAMILIES, clock.nowMs());
+    state.recordContact('', namespace.sharedFamilies, clock.nowMs());
     for (const mirror of mirrors) {
       mirror.replace(listing.entries, epoch);
       onView(mirror);
@@ -82,9 +87,10 @@ export class ConsulFollower {
     }
   }
 
-  #followFamily(family: Family, epoch: number | undefined, signal: AbortSignal): Promise<void> {
-    const { kv, state, onView, clock, random } = this.options;
-    const mirror = new FamilyMirror(family);
+  #followFamily(family: string, epoch: number | undefined, signal: AbortSignal): Promise<void> {
+    const { kv, namespace, state, onView, clock, random } = this.options;
+    const mirror = new FamilyMirror(namespace, family);
+    const hasHead = namespace.kindOf(family) === 'query';
     let listedAtMs = -Infinity;
     let failedListings = 0;
     const followHead = async (
@@ -103,10 +109,10 @@ export class ConsulFollower {
       listedAtMs = clock.monotonicMs();
       return undefined;
     };
-    const watched = isQueryFamily(family) ? headKeyOf(family) : mirror.prefix;
+    const watched = hasHead ? headKeyOf(family) : mirror.prefix;
     const onListing = async (listing: KvListing): Promise<void> => {
-      if (!isQueryFamily(family)) mirror.replace(listing.entries, epoch);
-      const changed = isQueryFamily(family) ? await followHead(watched, listing) : undefined;
+      if (!hasHead) mirror.replace(listing.entries, epoch);
+      const changed = hasHead ? await followHead(watched, listing) : undefined;
       if (signal.aborted) return;
       state.recordContact(family, [family], clock.nowMs());
       // A response without changes confirms the whole family.
@@ -130,16 +136,16 @@ export class ConsulFollower {
     onFault: (fault: Fault) => void,
     signal: AbortSignal,
   ): Promise<void> {
-    const { kv, clock, random } = this.options;
+    const { clock, random } = this.options;
     const deliver: typeof onListing = (listing) => (signal.aborted ? undefined : onListing(listing));
     const listener = { onListing: deliver, onUnchanged: deliver, onFault };
     const isLarge = prefix === DASHBOARD_PREFIX;
-    const store = verifiedListing(kv, isLarge ? LARGE_LISTING : {});
+    const store = verifiedListing(this.options, isLarge ? LARGE_LISTING : {});
     const wait = isLarge && { waitMs: DASHBOARD_WAIT_MS };
     return watchPrefix(store, prefix, listener, { signal, clock, random, ...wait });
   }
 
-  #markRead(family: Family): void {
+  #markRead(family: string): void {
     if (this.#unread.delete(family) && this.#unread.size === 0) this.options.onLoaded();
   }
 }

@@ -2,7 +2,7 @@
  * Follows families in the Redis copy, and decides whether the copy is confirmed for `redis-first`.
  *
  * 1. A notification fetches only the document that it names.
- * 2. Notifications can be lost. Every family is read as a whole after a reconnect. Otherwise ringwatch's own
+ * 2. Notifications can be lost. Every family is read as a whole after a reconnect. Otherwise the shared
  * families are read every 5 s, and a query family when its revision shows a gap.
  * 3. The copy is confirmed while it responds, has a recent confirmation for `redis-first`, and holds the
  * confirmed state of every family without a hold or an unreadable document.
@@ -11,7 +11,7 @@
  */
 import { toFault, type Clock } from '@ringwatch/kernel';
 import type { ConfigCopy, CopyState } from '../config-copy.ts';
-import { familyFaults, isQueryFamily, type Family } from '../families.ts';
+import { familyFaults } from '../families.ts';
 import {
   CONFIRM_INTERVAL_MS,
   ConfirmationSerials,
@@ -20,6 +20,7 @@ import {
   decodeConfirmation,
   type Confirmation,
 } from '../mode/confirmation.ts';
+import type { Namespace } from '../namespace.ts';
 import { Wakeup } from '../wakeup.ts';
 import { CopyView } from './copy-view.ts';
 import type { ViewListener } from './family-view.ts';
@@ -33,6 +34,7 @@ const MODE_WAIT_MS = 1_500;
 const CONFIRMATION_WAIT_MS = 4_000;
 
 export interface CopyFollowerOptions {
+  readonly namespace: Namespace;
   readonly copy: ConfigCopy;
   readonly state: SourceState;
   readonly onView: ViewListener;
@@ -47,7 +49,7 @@ export class CopyFollower {
   readonly #views: readonly CopyView[];
   readonly #wakeup: Wakeup;
   readonly #serials = new ConfirmationSerials();
-  readonly #faults = new Map<Family, string>();
+  readonly #faults = new Map<string, string>();
   /** These times are monotonic. */
   #pollAtMs = -Infinity;
   #refreshAtMs = -Infinity;
@@ -57,10 +59,10 @@ export class CopyFollower {
   #hasExisted = false;
 
   constructor(
-    families: readonly Family[],
+    families: readonly string[],
     private readonly options: CopyFollowerOptions,
   ) {
-    this.#views = families.map((family) => new CopyView(family));
+    this.#views = families.map((family) => new CopyView(options.namespace, family));
     this.#wakeup = new Wakeup(options.clock);
   }
 
@@ -126,9 +128,9 @@ export class CopyFollower {
   }
 
   async #poll(): Promise<void> {
-    const { clock, onView } = this.options;
+    const { namespace, clock, onView } = this.options;
     const startMs = clock.monotonicMs();
-    const hasLarge = this.#views.some(({ family }) => isQueryFamily(family));
+    const hasLarge = this.#views.some(({ family }) => namespace.kindOf(family) === 'query');
     this.#pollAtMs = startMs + (hasLarge ? CONFIRM_INTERVAL_MS : REFRESH_MS);
     const revisions = this.#views.map(({ revision }) => revision);
     const stored = await this.#readState();
@@ -141,7 +143,7 @@ export class CopyFollower {
     const isRefresh = startMs >= this.#refreshAtMs;
     if (isRefresh) this.#refreshAtMs = startMs + REFRESH_MS;
     for (const [at, view] of this.#views.entries()) {
-      const isNumbered = stored !== undefined && isQueryFamily(view.family);
+      const isNumbered = stored !== undefined && namespace.kindOf(view.family) === 'query';
       if (isNumbered) view.checkRevision(stored.revisions[view.family] ?? 0, revisions[at] ?? 0);
       if (isNumbered ? startMs - view.listedAtMs >= RELIST_MS : isRefresh) view.needsListing = true;
       const isUnchanged = !view.needsListing;

@@ -10,7 +10,7 @@
 import { toFault } from '@ringwatch/kernel';
 import type { ConfigMessage } from '@ringwatch/redis-keyspace';
 import { idOf, type ConfigDocument } from '../document.ts';
-import { checkValue, type Family } from '../families.ts';
+import type { Namespace } from '../namespace.ts';
 import { compareVersions, isNoVersion } from '../version.ts';
 import type { FamilyView } from './family-view.ts';
 
@@ -32,7 +32,10 @@ export class CopyView implements FamilyView {
   /** The stored revision at the previous poll. Its notification has had a poll interval to arrive. */
   #polled = 0;
 
-  constructor(readonly family: Family) {}
+  constructor(
+    private readonly namespace: Namespace,
+    readonly family: string,
+  ) {}
 
   get revision(): number {
     return this.#revision;
@@ -92,17 +95,20 @@ export class CopyView implements FamilyView {
     this.unreadable.delete(key);
     if (document === undefined) return;
     const isValidated = known !== undefined && known.text === document.text && !isNoVersion(document.version);
-    const why = isValidated ? undefined : whyUnreadable(document);
+    const why = isValidated ? undefined : whyUnreadable(this.namespace, document);
     if (why === undefined) this.documents.set(key, document);
     else this.unreadable.set(key, `${idOf(document)} in the copy: ${why}`);
   }
 }
 
 /** Returns why a document from the copy or a snapshot is rejected, or undefined if it is valid. */
-export function whyUnreadable({ family, version, text }: ConfigDocument): string | undefined {
+export function whyUnreadable(
+  namespace: Namespace,
+  { family, version, text }: ConfigDocument,
+): string | undefined {
   if (isNoVersion(version)) return 'its version is not a valid epoch-index pair';
   try {
-    if (text !== undefined) checkValue(family, JSON.parse(text));
+    if (text !== undefined) namespace.checkValue(family, JSON.parse(text));
     return undefined;
   } catch (error) {
     return toFault(error).detail;

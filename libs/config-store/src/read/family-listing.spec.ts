@@ -2,12 +2,13 @@ import { EmbeddedConsul, type KvStore } from '@ringwatch/consul-client';
 import { Fault, sleep } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
-import { encodeEnvelope, encodeEpoch, META_KEY } from '../document.ts';
+import { encodeEnvelope, encodeEpoch } from '../document.ts';
 import { ConfigReader, ConfigRelay, MemoryCopy } from '../index.ts';
-import { encodeHead, headKeyOf, kvKeyOf } from '../layout.ts';
+import { META_KEY, encodeHead, headKeyOf } from '../layout.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { recorded } from './read-world.suite.ts';
 
-const ROUTES = kvKeyOf('query-routes', '');
+const ROUTES = RINGWATCH.kvKeyOf('query-routes', '');
 /** The default of `ConsulKv`. */
 const CLIENT_TIMEOUT_MS = 2_000;
 

@@ -10,8 +10,8 @@
 import type { KvEntry, KvListing, KvStore } from '@ringwatch/consul-client';
 import { toFault } from '@ringwatch/kernel';
 import { decodeEntry, type ConfigDocument } from '../document.ts';
-import type { Family } from '../families.ts';
-import { changedSince, decodeHead, EMPTY_HEAD, kvKeyOf } from '../layout.ts';
+import { changedSince, decodeHead, EMPTY_HEAD } from '../layout.ts';
+import type { Namespace } from '../namespace.ts';
 import type { FamilyView } from './family-view.ts';
 
 /** Returns the entry of exactly `key` from a listing of it as a prefix. */
@@ -28,8 +28,11 @@ export class FamilyMirror implements FamilyView {
   /** The head that the documents are current with. Undefined if the family must be listed. */
   #position: { readonly head: KvEntry | undefined } | undefined;
 
-  constructor(readonly family: Family) {
-    this.prefix = kvKeyOf(family, '');
+  constructor(
+    private readonly namespace: Namespace,
+    readonly family: string,
+  ) {
+    this.prefix = namespace.kvKeyOf(family, '');
   }
 
   get epoch(): number | undefined {
@@ -93,7 +96,7 @@ export class FamilyMirror implements FamilyView {
     if (entry === undefined || this.#epoch === undefined) return;
     this.#entries.set(key, entry);
     try {
-      this.documents.set(key, decodeEntry(entry, this.#epoch));
+      this.documents.set(key, decodeEntry(this.namespace, entry, this.#epoch));
     } catch (error) {
       this.unreadable.set(key, toFault(error).detail);
     }

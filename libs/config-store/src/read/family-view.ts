@@ -1,9 +1,8 @@
 import type { ConfigDocument } from '../document.ts';
-import type { Family } from '../families.ts';
 
 /** One family as it was last read from one store. */
 export interface FamilyView {
-  readonly family: Family;
+  readonly family: string;
   /** The readable documents by key, including tombstones. */
   readonly documents: ReadonlyMap<string, ConfigDocument>;
   /** The error of each unreadable document, by key. */

@@ -2,8 +2,10 @@ import { EmbeddedConsul, OPERATIONS_MAX } from '@ringwatch/consul-client';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { testServer } from '../../../../tools/services/index.mjs';
-import { encodeEnvelope, encodeEpoch, kvKeyOf, META_KEY } from '../document.ts';
+import { encodeEnvelope, encodeEpoch } from '../document.ts';
 import { ConfigReader, ConfigStore, RedisCopy } from '../index.ts';
+import { META_KEY } from '../layout.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 
 const redis = testServer('redis');
 const SOON = { timeout: 60_000, interval: 20 };
@@ -19,7 +21,7 @@ test(
     const kv = await EmbeddedConsul.open({});
     await kv.put(META_KEY, encodeEpoch(1));
     const value = encodeEnvelope('{"db":"db","storageID":"s"}', { atMs: 1 });
-    const keys = Array.from({ length: ROUTES }, (_, at) => kvKeyOf('query-routes', `table${at}`));
+    const keys = Array.from({ length: ROUTES }, (_, at) => RINGWATCH.kvKeyOf('query-routes', `table${at}`));
     for (let at = 0; at < ROUTES; at += OPERATIONS_MAX)
       await kv.transact(keys.slice(at, at + OPERATIONS_MAX).map((key) => ({ kind: 'put', key, value })));
     const [copy, readerCopy] = [new RedisCopy({ url, prefix }), new RedisCopy({ url, prefix })];

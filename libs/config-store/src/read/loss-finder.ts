@@ -1,6 +1,5 @@
 /** Finds the documents in force that the source of truth has lost. Tested by config-reader.spec.ts. */
 import type { ConfigDocument } from '../document.ts';
-import type { Family } from '../families.ts';
 import type { FamilyView } from './family-view.ts';
 
 /** A new document may arrive from the Redis copy this long before a listing has it. */
@@ -11,14 +10,14 @@ type Listing = Pick<FamilyView, 'documents' | 'unreadable'>;
 /** All times are Unix milliseconds. */
 export class LossFinder {
   /** The latest listing of each family in the source of truth. */
-  readonly #listings = new Map<Family, Listing>();
+  readonly #listings = new Map<string, Listing>();
   /**
    * By family and key: when the copy delivered a document that the listing lacked. Only a later listing shows
    * a loss, because a watch on a vanished server stays silent until it times out.
    */
-  readonly #arrivals = new Map<Family, Map<string, number>>();
+  readonly #arrivals = new Map<string, Map<string, number>>();
 
-  recordListing(family: Family, listing: Listing, nowMs: number): void {
+  recordListing(family: string, listing: Listing, nowMs: number): void {
     this.#listings.set(family, listing);
     const arrivals = this.#arrivals.get(family);
     for (const [key, atMs] of arrivals ?? [])
@@ -26,7 +25,7 @@ export class LossFinder {
   }
 
   /** Records each view of the Redis copy. The first has the documents that existed at the start. */
-  recordCopy(family: Family, changed: readonly ConfigDocument[], nowMs: number): void {
+  recordCopy(family: string, changed: readonly ConfigDocument[], nowMs: number): void {
     const arrivals = this.#arrivals.get(family);
     if (arrivals === undefined) this.#arrivals.set(family, new Map());
     else for (const { key } of changed) if (this.#lacks(family, key)) arrivals.set(key, nowMs);
@@ -37,7 +36,7 @@ export class LossFinder {
     return text !== undefined && !isNew && this.#lacks(family, key);
   }
 
-  #lacks(family: Family, key: string): boolean {
+  #lacks(family: string, key: string): boolean {
     const listing = this.#listings.get(family);
     return listing !== undefined && !listing.documents.has(key) && !listing.unreadable.has(key);
   }

@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
-import { encodeEnvelope, META_KEY } from '../document.ts';
+import { encodeEnvelope } from '../document.ts';
 import { FAMILIES } from '../families.ts';
+import { META_KEY } from '../layout.ts';
 import { openWorld } from './read-world.suite.ts';
 
 const ROUTES = 'ringwatch/query/query-routes/';

@@ -1,16 +1,15 @@
 /** The health of one source of a reader. A scope is a watch or a family that fails independently. */
 import type { Logger } from '@ringwatch/kernel';
-import type { Family } from '../families.ts';
 import type { SourceStatus } from '../source-status.ts';
 
 export class SourceState {
-  readonly held = new Set<Family>();
+  readonly held = new Set<string>();
   /** The number of failed reads. */
   errors = 0;
   readonly #faults = new Map<string, string>();
   readonly #denied = new Map<string, string>();
   readonly #unreadable = new Map<string, ReadonlyMap<string, string>>();
-  readonly #contactedAtMs = new Map<Family, number>();
+  readonly #contactedAtMs = new Map<string, number>();
   #isAwaited = true;
 
   constructor(
@@ -30,12 +29,12 @@ export class SourceState {
   }
 
   /** The Unix time in milliseconds at which the source last confirmed `family`, or else any family. */
-  contactedAtMs(family?: Family): number | undefined {
+  contactedAtMs(family?: string): number | undefined {
     if (family !== undefined) return this.#contactedAtMs.get(family);
     return this.#contactedAtMs.size === 0 ? undefined : Math.max(...this.#contactedAtMs.values());
   }
 
-  recordContact(scope: string, families: readonly Family[], atMs: number): void {
+  recordContact(scope: string, families: readonly string[], atMs: number): void {
     this.#faults.delete(scope);
     this.#denied.delete(scope);
     if (families.length > 0) this.#isAwaited = false;
@@ -48,7 +47,7 @@ export class SourceState {
   }
 
   /** Records that ACLs deny an optional family. That is not a fault of the source. */
-  recordDenial(family: Family, detail: string): void {
+  recordDenial(family: string, detail: string): void {
     if (!this.#denied.has(family)) this.logger.warn({ family, detail }, 'cannot follow a family');
     this.#faults.delete(family);
     this.#denied.set(family, `${family}: ${detail}`);
@@ -69,7 +68,7 @@ export class SourceState {
   standBy(kept: readonly string[]): void {
     if (kept.length === 0) this.#isAwaited = false;
     for (const problems of [this.#faults, this.#denied, this.#unreadable, this.held]) {
-      for (const scope of problems.keys()) if (!kept.includes(scope)) problems.delete(scope as Family);
+      for (const scope of problems.keys()) if (!kept.includes(scope)) problems.delete(scope);
     }
   }
 }

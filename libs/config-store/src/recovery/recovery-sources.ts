@@ -7,9 +7,11 @@ import type { CarryOver } from '../carry-over/carry-over.ts';
 import type { SourceRecord } from '../carry-over/source-record.ts';
 import type { ConfigCopy } from '../config-copy.ts';
 import type { ConfigReader } from '../config-reader.ts';
-import { decodeEpoch, META_KEY, type ConfigDocument } from '../document.ts';
-import { ALL_FAMILIES, isCopied, type Family } from '../families.ts';
+import { decodeEpoch, type ConfigDocument } from '../document.ts';
+import { ALL_FAMILIES, type Family } from '../families.ts';
+import { META_KEY } from '../layout.ts';
 import { whyUnreadable } from '../read/copy-view.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { SourceOfTruth } from '../source-of-truth.ts';
 import { NO_VERSION } from '../version.ts';
 import { describeSaved, savedSourceSchema, toSavedSource, type FamilyFilter } from './saved-source.ts';
@@ -90,10 +92,10 @@ export class RecoverySources {
   async #readCopy(isVisible: FamilyFilter): Promise<Pick<RefillSources, 'redis' | 'redisFault'>> {
     const { copy } = this.#options;
     if (copy === undefined) return {};
-    const families = ALL_FAMILIES.filter(isCopied).filter(isVisible);
+    const families = ALL_FAMILIES.filter((family) => RINGWATCH.isCopied(family)).filter(isVisible);
     try {
       const listings = await Promise.all(families.map((family) => copy.read(family)));
-      const readable = listings.flat().filter((document) => whyUnreadable(document) === undefined);
+      const readable = listings.flat().filter((document) => whyUnreadable(RINGWATCH, document) === undefined);
       return { redis: toSavedSource(readable, families, 0) };
     } catch (error) {
       return { redisFault: toFault(error).detail };

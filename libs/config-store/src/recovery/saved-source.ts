@@ -30,7 +30,7 @@ export type FamilyFilter = (family: Family) => boolean;
 /** Keeps the documents of `families`, including tombstones. */
 export function toSavedSource(
   documents: readonly ConfigDocument[],
-  families: readonly Family[],
+  families: readonly string[],
   ageMs: number,
 ): SavedSource {
   const included = documents.filter(({ family }) => families.includes(family));

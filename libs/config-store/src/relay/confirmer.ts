@@ -1,14 +1,13 @@
 /** Publishes the mode and the relay's confirmations in the Redis copy. See mode/confirmation.ts. */
 import { randomBelow, toFault, type Random } from '@ringwatch/kernel';
 import { isExpired } from '../document-table.ts';
-import { MODE_KEY } from '../layout.ts';
 import {
   CONFIRM_INTERVAL_MS,
   decodeConfirmation,
   summarize,
   type Confirmation,
 } from '../mode/confirmation.ts';
-import { decodeMode, type ReadMode } from '../mode/read-mode.ts';
+import { readMode, type ReadMode } from '../mode/read-mode.ts';
 import type { FamilySync } from './family-sync.ts';
 import type { RelayContext } from './relay-context.ts';
 
@@ -34,7 +33,7 @@ export class Confirmer {
     families: readonly FamilySync[],
     isCompared: boolean,
   ): Promise<'copy-lost' | undefined> {
-    const { kv, copy, clock, logger } = this.context;
+    const { copy, clock, logger } = this.context;
     const atMs = clock.monotonicMs();
     const isDue =
       this.mode === 'redis-first' && atMs - (this.#last?.atMs ?? -Infinity) >= CONFIRM_INTERVAL_MS / 2;
@@ -42,7 +41,7 @@ export class Confirmer {
     try {
       if (!isCompared && (await this.#isLost())) return 'copy-lost';
       // A blocked watch can be silent for 15 s, so this read proves that Consul responds.
-      const mode = this.mode === 'dual' ? 'dual' : decodeMode(await kv.get(MODE_KEY)).mode;
+      const mode = this.mode === 'dual' ? 'dual' : (await readMode(this.context)).mode;
       const nowMs = clock.nowMs();
       const summaries = families
         .filter(

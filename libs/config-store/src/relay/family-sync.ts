@@ -14,7 +14,6 @@ import { toFault } from '@ringwatch/kernel';
 import { idOf, type ConfigDocument } from '../document.ts';
 import { isExpired } from '../document-table.ts';
 import { driftOf } from '../drift.ts';
-import type { Family } from '../families.ts';
 import { PurgeGuard } from '../purge-guard.ts';
 import { FamilyMirror } from '../read/family-mirror.ts';
 import { shrinksTooMuch } from '../shrink-guard.ts';
@@ -37,10 +36,10 @@ export class FamilySync {
   readonly #purgeGuard: PurgeGuard;
 
   constructor(
-    readonly family: Family,
+    readonly family: string,
     private readonly context: RelayContext,
   ) {
-    this.mirror = new FamilyMirror(family);
+    this.mirror = new FamilyMirror(context.namespace, family);
     this.#purgeGuard = new PurgeGuard(context.clock);
   }
 

@@ -1,10 +1,8 @@
-/** Relays ringwatch's own families, which are small and share one watch with the epoch. */
+/** Relays the families that are small and share one watch with the epoch. */
 import type { KvListener, KvListing } from '@ringwatch/consul-client';
 import { toFault } from '@ringwatch/kernel';
 import { verifiedListing } from '../config-listing.ts';
-import { decodeEpoch, EPOCH_UNREADABLE, META_KEY, type ConfigDocument } from '../document.ts';
-import { COPIED_FAMILIES } from '../families.ts';
-import { CONFIG_PREFIX } from '../layout.ts';
+import { decodeEpoch, EPOCH_UNREADABLE, type ConfigDocument } from '../document.ts';
 import { entryAt, FamilyMirror } from '../read/family-mirror.ts';
 import { FamilySync } from './family-sync.ts';
 import type { RelayContext } from './relay-context.ts';
@@ -20,7 +18,7 @@ export class OwnFamiliesRelay {
   #listing: KvListing | undefined;
   #compared: KvListing | undefined;
 
-  /** The listener for a watch of {@link CONFIG_PREFIX}. */
+  /** The listener for a watch of the shared families. */
   readonly listener: KvListener = {
     onListing: (listing) => {
       this.#listing = listing;
@@ -31,8 +29,14 @@ export class OwnFamiliesRelay {
   };
 
   constructor(private readonly context: RelayContext) {
-    this.families = COPIED_FAMILIES.map((family) => new FamilySync(family, context));
-    this.#mirrors = [...this.families.map(({ mirror }) => mirror), new FamilyMirror('access')];
+    const { namespace } = context;
+    const copied = namespace.sharedFamilies.filter((family) => namespace.isCopied(family));
+    const uncopied = namespace.sharedFamilies.filter((family) => !namespace.isCopied(family));
+    this.families = copied.map((family) => new FamilySync(family, context));
+    this.#mirrors = [
+      ...this.families.map(({ mirror }) => mirror),
+      ...uncopied.map((family) => new FamilyMirror(namespace, family)),
+    ];
   }
 
   get hasListing(): boolean {
@@ -56,7 +60,8 @@ export class OwnFamiliesRelay {
     );
     if (hasNewOrphans || isAhead(seen, this.#mirrors, this.epoch, this.context.clock.nowMs())) {
       // A fresh listing includes everything seen before it, unless there was a rollback.
-      if (!(await this.#load(await verifiedListing(this.context.kv).list(CONFIG_PREFIX), seen))) return false;
+      const fresh = await verifiedListing(this.context).list(this.context.namespace.layout.configPrefix);
+      if (!(await this.#load(fresh, seen))) return false;
       if (isAhead(seen, this.#mirrors, this.epoch, this.context.clock.nowMs())) {
         await beginEpoch(this.context, nextEpoch(seen, this.epoch));
         return false;
@@ -70,7 +75,7 @@ export class OwnFamiliesRelay {
   /** Loads a listing into the mirrors. Returns false if it replaced an unreadable epoch instead. */
   async #load(listing: KvListing, seen: readonly ConfigDocument[]): Promise<boolean> {
     try {
-      const meta = entryAt(listing, META_KEY);
+      const meta = entryAt(listing, this.context.namespace.layout.metaKey);
       this.epoch = meta === undefined ? undefined : decodeEpoch(meta);
     } catch (error) {
       if (toFault(error).reason !== EPOCH_UNREADABLE) throw error;

@@ -10,8 +10,7 @@
  */
 import type { KvEntry, KvListener } from '@ringwatch/consul-client';
 import { toFault } from '@ringwatch/kernel';
-import { decodeEpoch, META_KEY } from '../document.ts';
-import type { QueryFamily } from '../families.ts';
+import { decodeEpoch } from '../document.ts';
 import { decodeHead, EMPTY_HEAD, encodeHead, headKeyOf, invalidateHead, withoutFolders } from '../layout.ts';
 import { listingOptions } from '../read/family-listing.ts';
 import { entryAt } from '../read/family-mirror.ts';
@@ -50,7 +49,7 @@ export class QueryFamilyRelay {
   };
 
   constructor(
-    readonly family: QueryFamily,
+    readonly family: string,
     private readonly context: RelayContext,
   ) {
     this.sync = new FamilySync(family, context);
@@ -96,10 +95,10 @@ export class QueryFamilyRelay {
   }
 
   async #list(): Promise<true> {
-    const { kv } = this.context;
+    const { kv, namespace } = this.context;
     const { mirror } = this.sync;
     const key = headKeyOf(this.family);
-    const [meta, before] = await Promise.all([kv.get(META_KEY), kv.get(key)]);
+    const [meta, before] = await Promise.all([kv.get(namespace.layout.metaKey), kv.get(key)]);
     const { entries } = withoutFolders(await kv.list(mirror.prefix, listingOptions(before)));
     const after = await kv.get(key);
     const announced = mirror.changedKeys(after);

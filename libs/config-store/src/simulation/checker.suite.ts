@@ -3,7 +3,9 @@ import type { KvEntry } from '@ringwatch/consul-client';
 import { canonicalJson } from '../canonical-json.ts';
 import { idOf, type ConfigDocument } from '../document.ts';
 import type { Family } from '../families.ts';
-import { HEAD_PREFIX, HISTORY_PREFIX, idOfKvKey, kvKeyOf, QUERY_FAMILIES } from '../layout.ts';
+import { QUERY_FAMILIES } from '../families.ts';
+import { HEAD_PREFIX, HISTORY_PREFIX, idOfKvKey } from '../layout.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { formatVersion, type ConfigVersion } from '../version.ts';
 
 export const FAMILIES = ['feature-flags', 'query-storages', 'query-routes'] as const;
@@ -45,18 +47,18 @@ export class Checker {
 
   /** Checks the invariants that hold in every state of Consul. */
   checkConsul(entries: readonly KvEntry[]): void {
-    const documents = FAMILIES.flatMap((family) => under(entries, kvKeyOf(family, '')));
+    const documents = FAMILIES.flatMap((family) => under(entries, RINGWATCH.kvKeyOf(family, '')));
     const records = under(entries, HISTORY_PREFIX);
     this.#checkHistory(documents, records);
     for (const { key, value } of documents) {
       if (value?.storageID === undefined) continue;
-      const storageKey = kvKeyOf('query-storages', value.storageID);
+      const storageKey = RINGWATCH.kvKeyOf('query-storages', value.storageID);
       if (documents.find((document) => document.key === storageKey)?.value === undefined)
         this.violations.add(`dangling route: ${key} refers to ${storageKey}`);
     }
     for (const family of QUERY_FAMILIES) {
       const [count, head] = [
-        under(entries, kvKeyOf(family, '')).length,
+        under(entries, RINGWATCH.kvKeyOf(family, '')).length,
         under(entries, HEAD_PREFIX + family),
       ];
       if (count !== (head[0]?.count ?? 0))
@@ -74,7 +76,7 @@ export class Checker {
 
   /** Requires an acknowledged version, or a later one, to be in Consul. */
   checkAcknowledged(entries: readonly KvEntry[], { family, key, version }: Versioned): void {
-    const entry = entries.find((candidate) => candidate.key === kvKeyOf(family as Family, key));
+    const entry = entries.find((candidate) => candidate.key === RINGWATCH.kvKeyOf(family as Family, key));
     if ((entry?.modifyIndex ?? 0) < version.index)
       this.violations.add(`write lost: ${family}/${key} at ${formatVersion(version)}`);
   }
@@ -87,7 +89,9 @@ export class Checker {
     entries: readonly KvEntry[],
   ): void {
     const expected = new Map<string, string>();
-    for (const { key, value, index } of families.flatMap((family) => under(entries, kvKeyOf(family, ''))))
+    for (const { key, value, index } of families.flatMap((family) =>
+      under(entries, RINGWATCH.kvKeyOf(family, '')),
+    ))
       if (value !== undefined) expected.set(idOfKvKey(key), `${canonicalJson(value)} at ${index}`);
     const actual = new Map<string, string>();
     for (const { text, version, ...named } of held)

@@ -16,7 +16,8 @@ export async function backUp(consul: EmbeddedConsul): Promise<() => Promise<unkn
 }
 
 /** A copy with the faults that the simulation injects. */
-export interface SimulatedRedis extends Required<ConfigCopy>, Pick<MemoryCopy, 'clear' | 'down' | 'tamper'> {
+export interface SimulatedRedis
+  extends Required<Omit<ConfigCopy, 'prefix'>>, Pick<MemoryCopy, 'clear' | 'down' | 'tamper'> {
   /** Reports each accepted write, for a Redis whose notifications do not show their order. */
   watchWrites?(observe: (document: ConfigDocument) => void): () => void;
   /** Resolves when no real I/O is in flight. */
@@ -39,7 +40,7 @@ export class Network {
   /** The process crashes when it has sent or received this many more messages. */
   messagesUntilCrash = Infinity;
   readonly kv: KvStore;
-  readonly copy: Required<ConfigCopy>;
+  readonly copy: Required<Omit<ConfigCopy, 'prefix'>>;
   readonly #environment: Environment;
 
   constructor(environment: Environment) {

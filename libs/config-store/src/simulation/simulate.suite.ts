@@ -7,8 +7,9 @@
  */
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import type { ConfigStore } from '../config-store.ts';
-import { decodeEpoch, META_KEY, type ConfigDocument } from '../document.ts';
-import { kvKeyOf } from '../layout.ts';
+import { decodeEpoch, type ConfigDocument } from '../document.ts';
+import { META_KEY } from '../layout.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { applyReason, FAMILIES } from './checker.suite.ts';
 import { backUp, type SimulatedRedis } from './network.suite.ts';
 import { World } from './world.suite.ts';
@@ -126,7 +127,7 @@ class Run {
     else if (kind < 0.9) {
       const { family, key, value } = this.#document();
       // An edit of a key that Consul lacks would create an orphan, which only `release` deletes.
-      if ((await world.consul.get(kvKeyOf(family, key))) !== undefined)
+      if ((await world.consul.get(RINGWATCH.kvKeyOf(family, key))) !== undefined)
         world.redis.tamper(family, key, JSON.stringify(value));
     } else if (!isRestore) {
       world.emptyRedis();

@@ -8,13 +8,13 @@ export class MemoryDocuments implements FollowedDocuments {
   /** False simulates a reader that has not loaded the configuration. */
   isLoaded = true;
   readonly #readings = new Map<string, Pick<ConfigReading, 'family' | 'key' | 'value'>>();
-  readonly #listeners = new Set<(document: ConfigDocument) => void>();
+  readonly #listeners = new Set<(document: ConfigDocument<Family>) => void>();
 
   /** Without a value, deletes the document. */
   set<F extends Family>(family: F, key: string, value?: FamilyValue<F>): void {
     if (value === undefined) this.#readings.delete(`${family}/${key}`);
     else this.#readings.set(`${family}/${key}`, { family, key, value });
-    for (const listener of this.#listeners) listener({ family, key } as ConfigDocument);
+    for (const listener of this.#listeners) listener({ family, key } as ConfigDocument<Family>);
   }
 
   get<F extends Family>(family: F, key: string): ConfigReading<F> {
@@ -27,7 +27,7 @@ export class MemoryDocuments implements FollowedDocuments {
     return readings.filter((reading) => reading.family === family) as ConfigReading<F>[];
   }
 
-  onChange(listener: (document: ConfigDocument) => void): () => void {
+  onChange(listener: (document: ConfigDocument<Family>) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }

@@ -2,7 +2,7 @@
 import { OPERATIONS_MAX } from '@ringwatch/consul-client';
 import type { Fault } from '@ringwatch/kernel';
 import type { ConfigDocument, Stamp } from '../document.ts';
-import { QUERY_FAMILIES, type Family } from '../families.ts';
+import { QUERY_FAMILIES } from '../families.ts';
 
 const BATCH_DOCUMENTS_MAX = 30;
 /** Consul's limit of 512 KiB, less the space for two heads. */
@@ -32,7 +32,7 @@ export function exists({ document, unreadable }: Read): boolean {
 }
 
 export interface Change {
-  readonly family: Family;
+  readonly family: string;
   readonly key: string;
   /** Validated canonical JSON, or undefined for a deletion. */
   readonly text: string | undefined;

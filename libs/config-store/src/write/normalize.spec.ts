@@ -1,6 +1,6 @@
 import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { expect, onTestFinished, test } from 'vitest';
-import { checkValue } from '../families.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { observedWriter, routeTo, STORAGE } from './writer.suite.ts';
 
 const RULE = { expression: 'up', severity: 'info', labels: { delayMs: '5m' } };
@@ -49,5 +49,5 @@ test.each([
 });
 
 test('readers accept only the stored form', () => {
-  expect(() => checkValue('brokers', { historyRetentionMs: '30d' })).toThrow('expected number');
+  expect(() => RINGWATCH.checkValue('brokers', { historyRetentionMs: '30d' })).toThrow('expected number');
 });

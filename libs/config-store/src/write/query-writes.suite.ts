@@ -1,6 +1,7 @@
 import type { KvStore } from '@ringwatch/consul-client';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { decodeHead, encodeHead, headKeyOf, kvKeyOf, type FamilyHead } from '../layout.ts';
+import { decodeHead, encodeHead, headKeyOf, type FamilyHead } from '../layout.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { observedWriter, routeTo, STORAGE, type ObservedWriter, type OpenKv } from './writer.suite.ts';
 
 let kv: KvStore;
@@ -72,7 +73,7 @@ function heads(): void {
     const { document } = await one.writer.delete('query-routes', 'a');
     for (const { authority } of [one, other]) await authority.forget(document);
     expect(await head()).toMatchObject({ sequence: 3, count: 1 });
-    expect(await kv.get(kvKeyOf('query-routes', 'a'))).toBeUndefined();
+    expect(await kv.get(RINGWATCH.kvKeyOf('query-routes', 'a'))).toBeUndefined();
   });
 
   test.each(['corrupt', encodeHead({ sequence: 1, count: 10_000, recent: [] })])(

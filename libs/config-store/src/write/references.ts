@@ -1,6 +1,8 @@
 /** The references between documents, and the faults for a reference that would dangle. */
 import { Fault } from '@ringwatch/kernel';
 import { MAIN_STORAGE_KEY, type Family } from '../families.ts';
+import type { Namespace } from '../namespace.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import { abbreviateList } from '../source-status.ts';
 
 const TARGETS = {
@@ -26,7 +28,7 @@ export const QUERY_REFERENCE: Reference = {
 
 const HISTORY_UNAVAILABLE = 'their sealed history will be unavailable';
 
-export const SETTINGS_REFERENCES: readonly Reference[] = [
+const SETTINGS_REFERENCES: readonly Reference[] = [
   {
     family: 'routes',
     field: 'storageCluster',
@@ -36,6 +38,11 @@ export const SETTINGS_REFERENCES: readonly Reference[] = [
   { family: 'routes', field: 'bucket', target: 'buckets', effect: HISTORY_UNAVAILABLE },
   { family: 'buckets', field: 'storageCluster', target: 'storage-clusters', effect: HISTORY_UNAVAILABLE },
 ];
+
+/** Only ringwatch's documents refer to each other. */
+export function referencesOf(namespace: Namespace): readonly Reference[] {
+  return namespace === RINGWATCH ? [...SETTINGS_REFERENCES, QUERY_REFERENCE] : [];
+}
 
 /** The key of the document that a document requires. The main storage cluster needs no document. */
 export function targetOf({ field, target }: Reference, text: string | undefined): string | undefined {

@@ -1,7 +1,6 @@
 /** No write of the access rules undoes a revocation, whether it is a rollback, an import or a restore. */
 import { keepRevocations, readAccess, type AccessDocument } from '@ringwatch/access';
 import { toFault } from '@ringwatch/kernel';
-import { checkValue } from '../families.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 import type { Change } from './change.ts';
 
@@ -15,7 +14,8 @@ export async function addRevocations(
   { family, key, text, read }: Change,
   nowMs: number,
 ): Promise<string | undefined> {
-  if (family !== 'access' || text === undefined) return text;
+  const { namespace } = authority;
+  if (namespace.kindOf(family) !== 'access' || text === undefined) return text;
   const history = await authority.history(family, key).catch((error: unknown) => {
     // A token must be revocable under a Consul policy that denies the history.
     if (toFault(error).reason === 'history_denied') return [];
@@ -24,7 +24,7 @@ export async function addRevocations(
   const texts = [read.document?.text, ...history.map(({ value }) => JSON.stringify(value))];
   const rules = JSON.parse(text) as AccessDocument;
   const kept = keepRevocations(rules, texts.flatMap(readVersion), nowMs);
-  return kept === rules ? text : checkValue(family, kept);
+  return kept === rules ? text : namespace.checkValue(family, kept);
 }
 
 /** A deletion has no rules, and an invalid version was never in force. */

@@ -8,13 +8,19 @@
  *
  * Tested by history.suite.ts and query-writes.suite.ts.
  */
-import type { KvOperation, KvStore } from '@ringwatch/consul-client';
+import type { KvOperation } from '@ringwatch/consul-client';
 import { Fault, Semaphore, toFault } from '@ringwatch/kernel';
 import { hashOf } from '../canonical-json.ts';
 import { trimDashboardHistory } from '../dashboards/dashboard-quota.ts';
 import { encodeEnvelope, type ConfigDocument, type Stamp } from '../document.ts';
-import { HISTORY_REMEDY, listRecords, putRecord, recordOf, type HistoryRecord } from '../history/history.ts';
-import { historyPrefixOf, isQueryFamily, kvKeyOf } from '../layout.ts';
+import {
+  describeHistoryRemedy,
+  listRecords,
+  putRecord,
+  recordOf,
+  type HistoryRecord,
+} from '../history/history.ts';
+import type { FamilyKind, Namespace, NamespaceKv } from '../namespace.ts';
 import type { ConfigVersion } from '../version.ts';
 import { isOversized, type Change } from './change.ts';
 import { guard, shrinkHead } from './guards.ts';
@@ -46,40 +52,50 @@ export class Transactions {
   /** Concurrent writes of dashboards would all pass the check of the family's size. */
   readonly #dashboards = new Semaphore(1);
 
-  constructor(private readonly kv: KvStore) {}
+  constructor(private readonly store: NamespaceKv) {}
 
   /**
    * Commits one batch of `batchesOf`. Returns undefined if a document has changed since it was read.
    * @throws {Fault} as {@link guard}; `aborted` for contention; `unavailable` (the write may have happened).
    */
   async commit(changes: readonly Change[], stamp: Stamp): Promise<Commit | undefined> {
-    if (!changes.some(({ family }) => family === 'dashboards')) return this.#commitInOrder(changes, stamp);
-    return enqueue(this.#dashboards, QUEUED_DASHBOARDS_MAX, changes, async () => {
+    if (!this.#hasKind(changes, 'dashboards')) return this.#commitInOrder(changes, stamp);
+    return enqueue(this.store.namespace, this.#dashboards, QUEUED_DASHBOARDS_MAX, changes, async () => {
       const commit = await this.#commitInOrder(changes, stamp);
       // History never fails a write (invariant 2), and the next write trims it again.
-      if (commit !== undefined) await trimDashboardHistory(this.kv).catch(() => undefined);
+      if (commit !== undefined) await trimDashboardHistory(this.store.kv).catch(() => undefined);
       return commit;
     });
   }
 
   #commitInOrder(changes: readonly Change[], stamp: Stamp): Promise<Commit | undefined> {
-    if (!changes.some(({ family }) => isQueryFamily(family))) return this.#commit(changes, stamp);
-    return enqueue(this.#heads, QUEUED_WRITES_MAX, changes, () => this.#commit(changes, stamp));
+    if (!this.#hasKind(changes, 'query')) return this.#commit(changes, stamp);
+    return enqueue(this.store.namespace, this.#heads, QUEUED_WRITES_MAX, changes, () =>
+      this.#commit(changes, stamp),
+    );
+  }
+
+  #hasKind(changes: readonly Change[], kind: FamilyKind): boolean {
+    return changes.some(({ family }) => this.store.namespace.kindOf(family) === kind);
   }
 
   /** Removes a tombstone and its history, unless the document or its family's head has changed. */
   async purge({ family, key, version }: ConfigDocument): Promise<void> {
+    const { namespace } = this.store;
     const operations: KvOperation[] = [
       // Unlike a conditional delete, the check fails for an absent key, so the count is reduced only once.
-      { kind: 'check', key: kvKeyOf(family, key), index: version.index },
-      { kind: 'delete', key: kvKeyOf(family, key) },
-      ...(isQueryFamily(family) ? await shrinkHead(this.kv, family) : []),
+      { kind: 'check', key: namespace.kvKeyOf(family, key), index: version.index },
+      { kind: 'delete', key: namespace.kvKeyOf(family, key) },
+      ...(namespace.kindOf(family) === 'query' ? await shrinkHead(this.store.kv, family) : []),
     ];
     try {
-      await this.kv.transact([...operations, { kind: 'delete-tree', prefix: historyPrefixOf(family, key) }]);
+      await this.store.kv.transact([
+        ...operations,
+        { kind: 'delete-tree', prefix: namespace.historyPrefixOf(family, key) },
+      ]);
     } catch (error) {
       if (toFault(error).code !== 'permission_denied') throw error;
-      await this.kv.transact(operations);
+      await this.store.kv.transact(operations);
     }
   }
 
@@ -92,20 +108,21 @@ export class Transactions {
       // Neither fault has written anything. If it was not caused by the history, it recurs.
       const unrecorded = changes.map((change) => ({ ...change, records: [] }));
       const commit = await this.#attempt(unrecorded, stamp);
-      return commit && { ...commit, history: notRecorded(error) };
+      return commit && { ...commit, history: notRecorded(this.store.namespace, error) };
     }
   }
 
   async #attempt(given: readonly Recorded[], stamp: Stamp): Promise<Commit | undefined> {
+    const { namespace } = this.store;
     let changes = given;
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const heads = await guard(this.kv, changes);
-      const epoch = await ensureEpoch(this.kv);
+      const heads = await guard(this.store, changes);
+      const epoch = await ensureEpoch(this.store);
       const oversized = changes.find((change) => isOversized(change, stamp));
       if (oversized !== undefined && heads.length === 0) return this.#writeApart(oversized, stamp, epoch);
-      const documents = changes.map((change) => putDocument(change, stamp));
-      const records = changes.flatMap(putRecords);
-      const refusals = await this.kv.transact([...documents, ...heads, ...records]);
+      const documents = changes.map((change) => putDocument(namespace, change, stamp));
+      const records = changes.flatMap((change) => putRecords(namespace, change));
+      const refusals = await this.store.kv.transact([...documents, ...heads, ...records]);
       if (refusals.length === 0) {
         const proofs = [...documents, ...records.slice(-1), ...heads.filter((head) => head.kind === 'put')];
         const version = { epoch, index: await this.#indexOf(proofs) };
@@ -127,7 +144,7 @@ export class Transactions {
       if (read.revision !== undefined) return { ...change, records: [next(read.revision)] };
       if (read.cas === 0 && !listsNew && !isOversized(change, stamp))
         return { ...change, records: [next(0)], isAssumedNew: true };
-      const last = (await listRecords(this.kv, change))[0]?.revision ?? 0;
+      const last = (await listRecords(this.store, change))[0]?.revision ?? 0;
       if (read.document === undefined) return { ...change, records: [next(last)] };
       return { ...change, records: [recordOf(read.document, last + 1), next(last + 1)] };
     });
@@ -135,25 +152,26 @@ export class Transactions {
   }
 
   async #writeApart(change: Recorded, stamp: Stamp, epoch: number): Promise<Commit | undefined> {
-    const put = putDocument(change, stamp);
-    if (!(await this.kv.put(put.key, put.value, { cas: change.read.cas }))) return undefined;
+    const { namespace } = this.store;
+    const put = putDocument(namespace, change, stamp);
+    if (!(await this.store.kv.put(put.key, put.value, { cas: change.read.cas }))) return undefined;
     const index = await this.#indexOf([put]);
     const documents = [documentOf(change, stamp, { epoch, index })];
     try {
       for (const record of change.records) {
-        const { key, value, flags = 0 } = putRecord(change, { index, ...record });
-        await this.kv.put(key, value, { flags });
+        const { key, value, flags = 0 } = putRecord(namespace, change, { index, ...record });
+        await this.store.kv.put(key, value, { flags });
       }
       return { documents };
     } catch (error) {
-      return { documents, history: notRecorded(error) };
+      return { documents, history: notRecorded(namespace, error) };
     }
   }
 
   /** All keys of a transaction have one ModifyIndex. Any key that still has its value reveals it. */
   async #indexOf(written: readonly Put[]): Promise<number> {
     for (const { key, value } of written) {
-      const entry = await this.kv.get(key);
+      const entry = await this.store.kv.get(key);
       if (entry?.value.equals(Buffer.from(value)) === true) return entry.modifyIndex;
     }
     throw new Fault('aborted', 'another writer replaced the document', { reason: 'document_superseded' });
@@ -161,6 +179,7 @@ export class Transactions {
 }
 
 async function enqueue<T>(
+  namespace: Namespace,
   queue: Semaphore,
   waitingMax: number,
   changes: readonly Change[],
@@ -171,7 +190,7 @@ async function enqueue<T>(
     throw new Fault('resource_exhausted', detail, { reason: 'writes_queued', retryAfterMs: 1_000 });
   }
   return queue.run(write).catch((error: unknown) => {
-    throw withRemedy(error, changes);
+    throw withRemedy(namespace, error, changes);
   });
 }
 
@@ -187,17 +206,21 @@ export function documentOf(change: Change, { atMs, by }: Stamp, version: ConfigV
   return { family, key, version, text, hash, atMs, ...(by !== undefined && { by }) };
 }
 
-function putDocument({ family, key, text, read, records }: Recorded, stamp: Stamp): Put {
+function putDocument(
+  namespace: Namespace,
+  { family, key, text, read, records }: Recorded,
+  stamp: Stamp,
+): Put {
   const value = encodeEnvelope(text, stamp, records.at(-1)?.revision);
-  return { kind: 'put', key: kvKeyOf(family, key), value, cas: read.cas };
+  return { kind: 'put', key: namespace.kvKeyOf(family, key), value, cas: read.cas };
 }
 
-function putRecords(change: Recorded): readonly Put[] {
+function putRecords(namespace: Namespace, change: Recorded): readonly Put[] {
   const condition = change.isAssumedNew === true ? { cas: 0 } : {};
-  return change.records.map((record) => ({ ...putRecord(change, record), ...condition }));
+  return change.records.map((record) => ({ ...putRecord(namespace, change, record), ...condition }));
 }
 
-function notRecorded(error: unknown): string {
+function notRecorded(namespace: Namespace, error: unknown): string {
   const { code, detail } = toFault(error);
-  return `not recorded: ${code === 'permission_denied' ? HISTORY_REMEDY : detail}`;
+  return `not recorded: ${code === 'permission_denied' ? describeHistoryRemedy(namespace) : detail}`;
 }

@@ -1,7 +1,9 @@
-/** The checks of a changed value that go beyond its schema. Readers never apply them. */
+/** The checks of ringwatch's documents that go beyond their schemas. Readers never apply them. */
 import { checkNewDates, readAccess } from '@ringwatch/access';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { valueOf, type FamilyValue } from '../families.ts';
+import type { Namespace } from '../namespace.ts';
+import { RINGWATCH } from '../ringwatch-namespace.ts';
 import type { Change } from './change.ts';
 
 /** The checks of a write to `alert-rules` that go beyond the schema. Readers never apply them. */
@@ -20,11 +22,12 @@ export interface WriteChecks {
 
 /** @throws {Fault} `invalid_argument` */
 export function checkChange(
+  namespace: Namespace,
   { family, text, read }: Change,
   { alertRules: checks, checkDashboard }: WriteChecks,
   allowBroken: boolean,
 ): void {
-  if (text === undefined) return;
+  if (namespace !== RINGWATCH || text === undefined) return;
   if (family === 'dashboards') checkDashboard?.(valueOf(family, text));
   if (family === 'access') {
     const previous = read.document?.text;

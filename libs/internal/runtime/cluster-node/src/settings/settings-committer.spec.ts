@@ -1,5 +1,11 @@
 import { ControlState, encodeControl, type ControlEntry } from '@ringwatch/cluster';
-import { ConfigReader, ConfigWriter, MemoryCopy, SourceOfTruth } from '@ringwatch/config-store';
+import {
+  ConfigReader,
+  ConfigWriter,
+  MemoryCopy,
+  SourceOfTruth,
+  type ConfigReaderOptions,
+} from '@ringwatch/config-store';
 import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -22,7 +28,7 @@ class Control {
     this.state = founded;
   }
 
-  async start(sources: ConstructorParameters<typeof ConfigReader>[0]): Promise<SettingsHolder> {
+  async start(sources: ConfigReaderOptions): Promise<SettingsHolder> {
     const reader = new ConfigReader(sources);
     if (sources.kv ?? sources.copy) await reader.start();
     const settings = new SettingsHolder(reader);
