@@ -43,6 +43,8 @@ export interface ConfigStoreOptions<S extends FamilySchemas = RingwatchSchemas> 
   readonly copy?: ConfigCopy;
   /** The path of the snapshot. If absent, no snapshot is kept. */
   readonly snapshotPath?: string;
+  /** Called after the store has stopped, to close the connections of `kv` and `copy`. */
+  readonly onClosed?: () => void;
   readonly clock?: Clock;
   readonly random?: Random;
   readonly logger?: Logger;
@@ -93,14 +95,16 @@ export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
   readonly #end = new AbortController();
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #onClosed: (() => void) | undefined;
   #relaying: Promise<void> = Promise.resolve();
   #purging: Promise<void> = Promise.resolve();
   #revoking: Promise<void> = Promise.resolve();
 
-  constructor(options: ConfigStoreOptions<S>) {
+  constructor({ onClosed, ...options }: ConfigStoreOptions<S>) {
     const { kv, copy, clock = systemClock, logger = silentLogger } = options;
     const namespace: Namespace = options.namespace ?? RINGWATCH;
     this.#namespace = namespace;
+    this.#onClosed = onClosed;
     this.#clock = clock;
     this.#logger = logger;
     this.#authority = new SourceOfTruth(kv, namespace);
@@ -280,6 +284,7 @@ export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
   async close(): Promise<void> {
     this.#end.abort();
     await Promise.all([this.#reader.close(), this.#relaying, this.#purging, this.#revoking]);
+    this.#onClosed?.();
   }
 
   async #unlessUnavailable<T>(read: () => Promise<T>, family?: string): Promise<T | 'unavailable'> {

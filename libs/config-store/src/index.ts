@@ -4,7 +4,12 @@ export { DOCUMENT_BYTES_MAX, DOCUMENTS_MAX, type Namespace } from './namespace.t
 export { followAccess, type AccessFollower } from './follow-access.ts';
 export { ConfigReader, type ConfigReaderOptions, type ConfigReading } from './config-reader.ts';
 export { abbreviateList, describeSourceProblem, type SourceStatus } from './source-status.ts';
-export { openConfigReader, type OpenConfigReaderOptions } from './open-config-reader.ts';
+export {
+  openConfigReader,
+  openConfigStore,
+  type OpenConfigReaderOptions,
+  type OpenConfigStoreOptions,
+} from './open-config.ts';
 export {
   ConfigStore,
   type ConfigStoreOptions,

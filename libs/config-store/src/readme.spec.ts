@@ -1,31 +1,17 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { expect, onTestFinished, test, vi } from 'vitest';
+/** `typecheck` compiles the files of `testdata`, and the contract specs run the README's text. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { readReadmeExamples } from '../../../tools/services/index.mjs';
 
-/** `typecheck` compiles `testdata/readme-example.ts` under strict. */
-const ROOM = fileURLToPath(new URL('..', import.meta.url));
-const example = readFileSync(new URL('../testdata/readme-example.ts', import.meta.url), 'utf8');
+function readCompiled(name: string): string {
+  return readFileSync(new URL(`../testdata/readme-${name}.ts`, import.meta.url), 'utf8');
+}
 
-test('the compiled example equals the one in the README', () => {
-  const readme = readFileSync(join(ROOM, 'README.md'), 'utf8');
-  expect(/```ts\n([\s\S]*?)```/.exec(readme)?.[1]).toBe(example);
+test("the README's examples equal the compiled ones", () => {
+  const examples = readReadmeExamples(new URL('../README.md', import.meta.url));
+  expect(examples).toEqual(['example', 'nest', 'consumer'].map(readCompiled));
 });
 
-test("the README's consumer is the compiled one, and has at most 20 lines", () => {
-  const consumer = readFileSync(join(ROOM, 'testdata/readme-consumer.ts'), 'utf8');
-  expect(readFileSync(join(ROOM, 'README.md'), 'utf8')).toContain(`\`\`\`ts\n${consumer}\`\`\``);
-  expect(consumer.trimEnd().split('\n').length).toBeLessThanOrEqual(20);
-});
-
-test('the example runs as printed and exits', async () => {
-  mkdirSync(join(ROOM, 'test-results'), { recursive: true });
-  const folder = mkdtempSync(join(ROOM, 'test-results', 'readme-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const path = join(folder, 'example.ts');
-  writeFileSync(path, example.replace("'data/kv'", JSON.stringify(join(folder, 'kv'))));
-  const log = vi.spyOn(console, 'log').mockReturnValue();
-  onTestFinished(() => log.mockRestore());
-  await import(path);
-  expect(log.mock.calls).toEqual([[500]]);
+test("the README's consumer has at most 20 lines", () => {
+  expect(readCompiled('consumer').trimEnd().split('\n').length).toBeLessThanOrEqual(20);
 });

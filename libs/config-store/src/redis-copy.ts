@@ -74,7 +74,9 @@ export class RedisCopy implements ConfigCopy {
     });
   }
 
+  /** Waits for the first connection attempt, because a short program may exit before its relay repairs. */
   async apply(document: ConfigDocument): Promise<FenceOutcome> {
+    await this.#firstAttempt;
     const { family, key, version, text, hash, atMs } = document;
     const change = { family, key, version, hash, atMs, ...(text === undefined ? {} : { value: text }) };
     // Revisions start at the current time, so that an emptied Redis does not repeat earlier ones.

@@ -1,17 +1,20 @@
-import { ConfigReader, ConfigStore } from '@ringwatch/config-store';
-import { EmbeddedConsul } from '@ringwatch/consul-client';
+import { defineNamespace, openConfigStore } from '@ringwatch/config-store';
+import { z } from 'zod';
 
-const kv = await EmbeddedConsul.open({ path: 'data/kv' }); // or new ConsulKv({ url })
-const store = new ConfigStore({ kv }); // with Redis: { kv, copy: new RedisCopy({ url }) }
-await store.start();
-const { document } = await store.put('brokers', 'settings', { intervalMs: 1_000 });
-await store.put('brokers', 'settings', { intervalMs: 500 }, { ifVersion: document.version });
+const namespace = defineNamespace({
+  prefix: 'shop',
+  families: { shipping: z.object({ fee: z.number().min(0) }) },
+});
+const store = await openConfigStore({
+  namespace,
+  consul: { url: 'http://127.0.0.1:8500' },
+  redisUrl: 'redis://127.0.0.1:6379',
+  folder: 'data/shop',
+});
 
-const reader = new ConfigReader({ kv }); // what brokers and gateways use
-await reader.start();
-console.log(reader.get('brokers', 'settings').value?.intervalMs); // 500
-const unsubscribe = reader.onChange(({ family, key }) => console.log(`${family}/${key} changed`));
+const { document } = await store.put('shipping', 'standard', { fee: 5 });
+await store.put('shipping', 'standard', { fee: 7 }, { ifVersion: document.version, reason: 'fuel costs' });
+await store.rollback('shipping', 'standard', document.version);
+console.log((await store.get('shipping', 'standard')).value.fee); // 5
 
-unsubscribe();
-await Promise.all([reader.close(), store.close()]);
-await kv.close();
+await store.close();

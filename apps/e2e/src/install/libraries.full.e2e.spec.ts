@@ -31,7 +31,7 @@ const OUTPUTS: Readonly<Record<string, Readonly<Record<number, unknown>>>> = {
   'redis-keyspace': { 0: '', 1: '' },
   'consul-client': { 0: 'Welcome', 1: "[ '8080 is passing' ]", 3: 'the report', 4: 'Welcome' },
   'hash-ring': { 0: '' },
-  'config-store': { 0: '500' },
+  'config-store': { 0: '5' },
   'broker-client': { 0: expect.stringContaining('web-1 online') },
   'live-client': { 0: '' },
   contracts: { 0: '' },
@@ -82,6 +82,17 @@ import { NestFactory } from '@nestjs/core';
 import { Consul } from '@ringwatch/consul-client';
 const app = await NestFactory.createApplicationContext(AppModule, { abortOnError: false, logger: false });
 checkClaim((await app.get(Consul).discovery.find('consul')).instances.length, 1);
+await app.close();
+`;
+
+/** Continues the Nest example of config-store. */
+const SHOP_PROGRAM = `
+import { setTimeout as sleep } from 'node:timers/promises';
+import { NestFactory } from '@nestjs/core';
+const app = await NestFactory.createApplicationContext(AppModule, { abortOnError: false, logger: false });
+await app.get(ShippingService).setFee('express', 9);
+while (app.get(ShippingService).getFee('express') === undefined) await sleep(50);
+checkClaim(app.get(ShippingService).getFee('express'), 9);
 await app.close();
 `;
 
@@ -177,14 +188,15 @@ describe('a library in an empty project', () => {
     );
     const nestModule = readExamples('consul-client').find((example) => example.includes('registerAsync'));
     const setUrl = `process.env.CONSUL_URL = '${addresses['http://127.0.0.1:8500']}';`;
-    const programs = [...examples, COMBINED_PROGRAM, [setUrl, nestModule, NEST_PROGRAM].join('\n')];
+    const shop = [readExamples('config-store')[1], SHOP_PROGRAM].join('\n');
+    const programs = [...examples, COMBINED_PROGRAM, [setUrl, nestModule, NEST_PROGRAM].join('\n'), shop];
     expect(await project.runAsTests(programs)).toBe(programs.length);
   });
 
   test('config-store alone runs the table-route consumer of its README', async () => {
     const project = new ConsumerProject(registryUrl());
     await project.runShell(readInstallCommand('config-store'));
-    const [, consumer] = readReadmeExamples(readmePath('config-store'), addresses);
+    const [, , consumer] = readReadmeExamples(readmePath('config-store'), addresses);
     const program = `${consumer}
       import { setTimeout as sleep } from 'node:timers/promises';
       import { ConfigStore, RedisCopy } from '@ringwatch/config-store';

@@ -1,10 +1,18 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { EmbeddedConsul } from '@ringwatch/consul-client';
+import { EmbeddedConsul, serveConsul } from '@ringwatch/consul-client';
 import { silentLogger } from '@ringwatch/kernel';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ConfigReader, ConfigStore, openConfigReader } from './index.ts';
+import { z } from 'zod';
+import {
+  ConfigReader,
+  ConfigStore,
+  defineNamespace,
+  openConfigReader,
+  openConfigStore,
+  type OpenConfigStoreOptions,
+} from './index.ts';
 
 async function freshFolder(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'ringwatch-open-'));
@@ -33,4 +41,35 @@ test('with its sources unreachable it starts from the snapshot in its folder, an
   const reader = await openConfigReader({ ...unreachable, folder, logger: silentLogger });
   expect(reader.get('brokers', 'settings')).toMatchObject({ value: { intervalMs: 500 }, source: 'snapshot' });
   await reader.close();
+});
+
+test('namespaces that share a folder keep their own snapshots', async () => {
+  const folder = await freshFolder();
+  const kv = await EmbeddedConsul.open();
+  const server = await serveConsul(kv);
+  const consul = { url: server.url };
+  const namespaces = ['shop', 'billing'].map((prefix) =>
+    defineNamespace({ prefix, families: { names: z.string() } }),
+  );
+  for (const namespace of namespaces) {
+    const store = await openConfigStore({ namespace, consul, folder });
+    await store.put('names', 'own', namespace.prefix);
+    await expect.poll(() => store.reader.get('names', 'own').value, { timeout: 15_000 }).toBeDefined();
+    await store.close();
+  }
+  await server.close();
+  await kv.close();
+
+  for (const namespace of namespaces) {
+    const reader = await openConfigReader({ namespace, consul, folder });
+    onTestFinished(() => reader.close());
+    expect(reader.get('names', 'own')).toMatchObject({ value: namespace.prefix, source: 'snapshot' });
+  }
+});
+
+test("a store without a namespace is refused, because it would open ringwatch's configuration", async () => {
+  const options = { consul: { url: 'http://127.0.0.1:1' }, folder: await freshFolder() };
+  await expect(openConfigStore(options as OpenConfigStoreOptions)).rejects.toThrow(
+    'without the option namespace',
+  );
 });

@@ -1,0 +1,1 @@
+export { ConfigStoreModule, type ConfigStoreModuleAsyncOptions } from './config-store-module.ts';
