@@ -1461,8 +1461,8 @@ groups:
           severity: critical
         annotations:
           summary: Consul has lost documents that are in force
-          description: The processes keep these documents in force, but they cannot be listed or changed. Run `ringwatch
-            config refill`, or restore a snapshot of Consul.
+          description: The processes keep these documents in force. Run `ringwatch config refill` to restore them, or
+            `ringwatch config delete` to remove one.
       - alert: RingwatchConsulOmitted
         expr: last_over_time(ringwatch_config_former_consul[1m]) and on (job) max by (job)
           (last_over_time(ringwatch_health_check_failing{check="consul-omitted"}[1m])) > 0

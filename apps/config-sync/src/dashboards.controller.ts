@@ -35,7 +35,13 @@ export class DashboardsController {
 
   @GrpcMethod('DashboardService', 'GetDashboard')
   async get({ key }: wire.GetDashboardRequest): Promise<wire.DashboardVersion> {
-    return encodeVersion(await this.store.get(FAMILY, key));
+    const document = await this.store.get(FAMILY, key);
+    if (document.missing !== true) return encodeVersion(document);
+    // The listing lacks a lost dashboard too, and an import must create it again.
+    const detail =
+      `the source of truth has lost ${FAMILY}/${key}; run "ringwatch config refill" to restore it, ` +
+      `or "ringwatch config delete ${FAMILY}/${key}"`;
+    throw new Fault('not_found', detail, { reason: 'document_missing' });
   }
 
   @GrpcMethod('DashboardService', 'GetDashboardHistory')

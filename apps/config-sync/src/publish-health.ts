@@ -35,6 +35,6 @@ function describeLoss({ store, embedded, sourceRecord }: OpenConfigStore): strin
   const ids = store.lostDocuments.map(idOf);
   if (ids.length === 0 || sourceRecord.formerConsul !== undefined) return undefined;
   const source = embedded === undefined ? 'Consul has lost' : "config-sync's embedded store lacks";
-  const remedy = 'run "ringwatch config refill" to restore them';
+  const remedy = 'run "ringwatch config refill" to restore them, or "ringwatch config delete" to remove one';
   return `${source} documents that are still in force (${abbreviateList(ids)}); ${remedy}`;
 }

@@ -32,6 +32,9 @@ export const storedDocument = <T extends z.ZodType>(value: T) =>
     unreadable: z.string().optional().meta({
       description: 'Why the document is unreadable in the source of truth; value is then the last good one',
     }),
+    missing: z.literal(true).optional().meta({
+      description: 'The source of truth has lost the document, which is still in force',
+    }),
   });
 
 const history = z

@@ -4,7 +4,7 @@
  * 1. Reads go to the source of truth while it is available, which gives read-after-write consistency.
  * Otherwise they are served from memory, with their source and age.
  * 2. A document that is unreadable in the source of truth (after a manual edit) is served in its last known
- * version, and is marked as such.
+ * version, and is marked as such. So is a document that it has lost, which can then be changed or deleted.
  * 3. Dashboards are followed only to detect and repair their loss. Their reads fail while the source of truth
  * is unavailable, so that a gateway serves its copy as read-only.
  */
@@ -69,6 +69,8 @@ export interface StoredDocument<Value = unknown> {
   readonly by?: string;
   /** Why the document is unreadable in the source of truth. `value` is then the last good one. */
   readonly unreadable?: string;
+  /** Set if the source of truth has lost the document. It stays in force until it is deleted. */
+  readonly missing?: true;
 }
 
 /** The documents of a family that are not deleted, sorted by key. */
@@ -107,7 +109,8 @@ export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
     this.#onClosed = onClosed;
     this.#clock = clock;
     this.#logger = logger;
-    this.#authority = new SourceOfTruth(kv, namespace);
+    this.#reader = new ConfigReader<S>({ ...options, families: namespace.families, alwaysDual: true });
+    this.#authority = new SourceOfTruth(kv, namespace, this.#reader);
     this.#writer = new ConfigWriter({
       authority: this.#authority,
       clock,
@@ -115,7 +118,6 @@ export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
       checkDashboard: options.checkDashboard,
       ...(copy === undefined ? {} : { copy }),
     });
-    this.#reader = new ConfigReader<S>({ ...options, families: namespace.families, alwaysDual: true });
     const seen = (): readonly ConfigDocument[] => this.#reader.documents;
     // Without a copy, the relay still detects a rollback by comparing with the reader's documents.
     this.#relay = new ConfigRelay({ ...options, copy: copy ?? new MemoryCopy(), seen });
@@ -200,6 +202,8 @@ export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
       if (found !== undefined) return { ...found, unreadable: detail };
       throw new Fault('failed_precondition', detail, { reason: 'document_unreadable' });
     }
+    const lost = read === 'unavailable' || read.lost === undefined ? undefined : lastKnown();
+    if (lost !== undefined) return { ...lost, missing: true };
     const found = read === 'unavailable' ? lastKnown() : liveOf(read.document);
     if (found === undefined) throw missing(known, key);
     return found;
@@ -223,7 +227,9 @@ export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
     );
     const documents = [...live, ...lastGood].sort((a, b) => (a.key < b.key ? -1 : 1));
     const present = new Set([...state.documents.map(idOf), ...state.unreadable.map(({ id }) => id)]);
-    const lost = remembered.filter((document) => !present.has(idOf(document)));
+    const lost = remembered
+      .filter((document) => !present.has(idOf(document)))
+      .map((document) => ({ ...document, missing: true as const }));
     const unreadable = broken.map(({ fault }) => fault.detail);
     return { documents, unreadable, ...(lost.length > 0 && { missing: lost }) };
   }

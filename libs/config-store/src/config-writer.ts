@@ -10,6 +10,7 @@
  * then report that its reports are waiting.
  * 6. A query route must name an existing query storage, and a storage that a route uses cannot be deleted.
  * 7. A write of the access rules keeps their revocations.
+ * 8. A lost document can be deleted. A condition on it may name its version, or require its absence.
  */
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -22,7 +23,7 @@ import { checkReason, HISTORY_VERSIONS_MAX, type HistoryVersion } from './histor
 import { apply, type ApplyRequest, type ApplyResult } from './plan/apply.ts';
 import { plan, type Plan, type PlanRequest } from './plan/plan.ts';
 import { compareVersions, formatVersion, NO_VERSION, type ConfigVersion } from './version.ts';
-import { exists, type Change } from './write/change.ts';
+import { exists, isDeletable, isLostVersion, type Change } from './write/change.ts';
 import { referencesOf, targetMissing, targetOf } from './write/references.ts';
 import { addRevocations } from './write/revocations.ts';
 import { contended, documentOf } from './write/transaction.ts';
@@ -156,7 +157,8 @@ export class ConfigWriter {
     version: ConfigVersion,
     options: WriteOptions = {},
   ): Promise<WriteResult> {
-    const found = (await this.history(family, key)).find(
+    // A rebuilt Consul may reuse the index of a lost version for the write that replaces it.
+    const found = (await this.history(family, key)).findLast(
       (one) => compareVersions(one.version, version) === 0,
     );
     if (found === undefined) {
@@ -211,7 +213,7 @@ export class ConfigWriter {
         { family, key, text: given, read },
         this.#clock.nowMs(),
       );
-      if (text === undefined && !exists(read)) throw missing(family, key);
+      if (text === undefined && !isDeletable(read)) throw missing(family, key);
       if (current !== undefined && current.text === text) {
         return {
           document: current,
@@ -264,17 +266,18 @@ export function missing(family: string, key: string): Fault {
 }
 
 function checkVersion(
-  { unreadable }: Read,
+  read: Read,
   current: ConfigDocument | undefined,
   expected: ConfigVersion | undefined,
 ): void {
   const version = current?.version ?? NO_VERSION;
-  if (expected === undefined) return;
+  const { unreadable, lost } = read;
+  if (expected === undefined || isLostVersion(read, expected)) return;
   if (unreadable === undefined && compareVersions(version, expected) === 0) return;
   if (unreadable !== undefined) {
     const detail = `${unreadable.detail}; write it without a condition`;
     throw new Fault('failed_precondition', detail, { reason: 'version_mismatch' });
   }
-  const detail = `the document has version ${formatVersion(version)}, not ${formatVersion(expected)}`;
+  const detail = `the document has version ${formatVersion(lost?.version ?? version)}, not ${formatVersion(expected)}`;
   throw new Fault('failed_precondition', detail, { reason: 'version_mismatch' });
 }

@@ -5,8 +5,8 @@
  * 2. A document that is missing from a listing stays. Only a tombstone with a later version removes it. A
  * tombstone is dropped once it has expired and the source of truth lacks it. A restored or stale listing also
  * lacks tombstones, which must still fence earlier versions.
- * 3. A listing that lacks too much of a family is held, which means that it is ignored entirely. Tombstones
- * and unreadable documents do not count as missing.
+ * 3. A listing that lacks too much of a family is held, which means that only its tombstones apply.
+ * Tombstones and unreadable documents do not count as missing.
  */
 import type { ConfigDocument } from './document.ts';
 import { shrinksTooMuch } from './shrink-guard.ts';
@@ -31,7 +31,7 @@ export interface Known {
 export interface Merge {
   /** The documents whose content changed, including deleted ones. */
   readonly changed: readonly ConfigDocument[];
-  /** True if the listing was ignored (invariant 3). */
+  /** True if the listing was held (invariant 3). */
   readonly held: boolean;
 }
 
@@ -78,7 +78,10 @@ export class DocumentTable {
     const present = new Set([...listing.map(({ key }) => key), ...unreadable]);
     const live = [...table.values()].filter(({ document }) => document.text !== undefined);
     const lost = live.filter(({ document }) => !present.has(document.key)).length;
-    if (shrinksTooMuch(live.length, lost)) return { changed: [], held: true };
+    if (shrinksTooMuch(live.length, lost)) {
+      const tombstones = listing.filter(({ text }) => text === undefined);
+      return { changed: this.update(family, tombstones, source), held: true };
+    }
     const changed = this.update(family, listing, source);
     if (source === 'authority') this.dropExpired(family, present, nowMs);
     return { changed, held: false };
@@ -93,7 +96,9 @@ export class DocumentTable {
       if (known !== undefined && !counts(document, source, known)) continue;
       const isAuthoritative =
         source === 'authority' || (known?.isAuthoritative === true && isSame(document, known));
-      table.set(document.key, { document, source, isAuthoritative });
+      // The Redis copy stores neither the time nor the author of a write.
+      const isPoorer = known !== undefined && document.atMs === 0 && isSame(document, known);
+      table.set(document.key, { document: isPoorer ? known.document : document, source, isAuthoritative });
       this.#documents = undefined;
       if (known?.document.text !== document.text) changed.push(document);
     }

@@ -21,25 +21,34 @@ import {
   type ConfigDocument,
 } from './document.ts';
 import { describeHistoryRemedy, listRecords, versionsOf, type HistoryVersion } from './history/history.ts';
-import type { Namespace, NamespaceKv } from './namespace.ts';
+import type { Namespace } from './namespace.ts';
 import { RINGWATCH } from './ringwatch-namespace.ts';
 import { ABSENT, type Change, type Read } from './write/change.ts';
-import { checkCount, guard } from './write/guards.ts';
-import { ensureEpoch, listFamily, readDocuments, readFamily } from './write/read-documents.ts';
+import { checkCount, countStored, guard } from './write/guards.ts';
+import {
+  ensureEpoch,
+  listFamily,
+  readDocuments,
+  readFamily,
+  type DocumentKv,
+  type DocumentMemory,
+} from './write/read-documents.ts';
 import { Transactions, type Commit } from './write/transaction.ts';
 
 export type { Read };
 
 /** Reads and writes documents in the source of truth. */
 export class SourceOfTruth {
-  readonly #store: NamespaceKv;
+  readonly #store: DocumentKv;
   readonly #transactions: Transactions;
 
+  /** @param memory lets reads report the documents that are lost but still in force. */
   constructor(
     kv: KvStore,
     readonly namespace: Namespace = RINGWATCH,
+    memory?: DocumentMemory,
   ) {
-    this.#store = { kv, namespace };
+    this.#store = { kv, namespace, memory };
     this.#transactions = new Transactions(this.#store);
   }
 
@@ -55,7 +64,7 @@ export class SourceOfTruth {
     return readDocuments(this.#store, names);
   }
 
-  /** Like {@link read}, for every stored key of a family. */
+  /** Like {@link read}, for every stored or lost key of a family. */
   readFamily(family: string): Promise<ReadonlyMap<string, Read>> {
     return readFamily(this.#store, family);
   }
@@ -84,7 +93,8 @@ export class SourceOfTruth {
    */
   async history(family: string, key: string): Promise<readonly HistoryVersion[]> {
     // The document is read first, so that it is never newer than the records.
-    const { document } = await this.read(family, key);
+    const read = await this.read(family, key);
+    const document = read.document ?? read.lost;
     const records = await listRecords(this.#store, { family, key }).catch((cause: unknown) => {
       if (toFault(cause).code !== 'permission_denied') throw cause;
       const detail = `Consul denies the history of ${family}/${key}; ${describeHistoryRemedy(this.namespace)}`;
@@ -124,7 +134,7 @@ export class SourceOfTruth {
 
   /** @throws {Fault} `resource_exhausted` if writing the document of `read` would overfill its family. */
   async checkCapacity(family: string, read: Read): Promise<void> {
-    if (read.cas === 0) checkCount(this.namespace, family, (await this.readFamily(family)).size + 1);
+    if (read.cas === 0) checkCount(this.namespace, family, countStored(await this.readFamily(family)) + 1);
   }
 
   /**

@@ -39,8 +39,10 @@ interface Previous {
 export function printDocument(document: CurrentDocument, print: Print): void {
   const { source, unreadable } = document;
   const isFresh = source === undefined || ['consul', 'embedded'].includes(source);
-  const cause = unreadable ?? (isFresh ? undefined : 'the source of truth is unavailable');
+  const cause =
+    unreadable ?? (isFresh || document.missing === true ? undefined : 'the source of truth is unavailable');
   if (cause !== undefined) printWarnings([`this is the last known value: ${cause}`]);
+  if (document.missing === true) printWarnings(describeMissing({ missing: [document] }));
   print(document, formatDocument(document.value));
 }
 

@@ -25,11 +25,12 @@ export interface CurrentDocument extends DocumentId {
   readonly value: unknown;
   readonly source?: string;
   readonly unreadable?: string;
+  readonly missing?: true | undefined;
 }
 
 /**
  * Returns the stored document, or else the implicit one with the version {@link NO_VERSION}.
- * @throws {Failure} if the source of truth has lost a document that is still in force.
+ * @throws {Failure} for a lost document that is still in force, which config-sync 0.5.0 only lists.
  */
 export async function readCurrent(api: ConfigApi, id: DocumentId): Promise<CurrentDocument> {
   const stored = await api.find(id);

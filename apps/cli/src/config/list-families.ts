@@ -1,5 +1,12 @@
 import { abbreviateList, type Family } from '@ringwatch/config-store';
-import { Failure, idOf, REFILL_REMEDY, type ConfigApi, type Listing } from '@ringwatch/operator-client';
+import {
+  Failure,
+  idOf,
+  REFILL_REMEDY,
+  type ConfigApi,
+  type DocumentId,
+  type Listing,
+} from '@ringwatch/operator-client';
 
 export interface FamilyListings extends Listing {
   /** The families that were listed. */
@@ -40,7 +47,7 @@ export async function listFamilies(
 }
 
 /** Returns a warning if the source of truth has lost documents that are still in force. */
-export function describeMissing({ missing = [] }: Listing): string[] {
+export function describeMissing({ missing = [] }: { readonly missing?: readonly DocumentId[] }): string[] {
   if (missing.length === 0) return [];
   const names = abbreviateList(missing.map(idOf));
   return [`the source of truth has lost documents that are still in force (${names}); ${REFILL_REMEDY}`];

@@ -83,7 +83,14 @@ async function planChecked(
     .flatMap(({ value }) => value.file ?? [])
     .filter((file) => !isImported(file));
   const vanished = await findVanished(others);
-  const plan = planImport(owned, stored.documents, { isImported, isVanished: (file) => vanished.has(file) });
+  const paired = planImport(owned, stored.documents, {
+    isImported,
+    isVanished: (file) => vanished.has(file),
+  });
+  // A rule that the source of truth has lost is written again, even if it is unchanged.
+  const restore = (rule: PlannedRule): PlannedRule =>
+    stored.missingKeys.has(rule.key) ? { ...rule, action: 'created' } : rule;
+  const plan = { ...paired, rules: paired.rules.map(restore) };
   const [error] = await stored.validate(changesOf(plan));
   const scope = { isImported, isNamedByPath: names.isNamedByPath };
   if (error === undefined) return { ...plan, warnings: listCopyWarnings(plan, stored.documents, scope) };

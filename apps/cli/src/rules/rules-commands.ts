@@ -4,7 +4,8 @@ import { asLines, type ConfigSyncFlags } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
-import type { DeletionFlags } from '../confirm.ts';
+import { describeMissing } from '../config/list-families.ts';
+import { printWarnings, type DeletionFlags } from '../confirm.ts';
 import { gatewayOption } from '../query/gateway-flag.ts';
 import { withTimeRange } from '../time-range.ts';
 import { checkRules, importRules, syncRules } from './import-rules.ts';
@@ -91,6 +92,8 @@ function listRules(stored: StoredRules, print: Print): void {
   const broken = rules.flatMap((rule) =>
     rule.broken === undefined ? [] : [`${titleByKey(rule)}: ${rule.broken}`],
   );
+  const missing = [...stored.missingKeys].map((key) => ({ family: 'alert-rules', key }));
+  printWarnings(describeMissing({ missing }));
   const header = ['KEY', 'GROUP', 'SEVERITY', 'STATE', 'ORIGIN', 'RECORDS', 'FILE'];
   // The column is last, so that scripts find the other columns in their places.
   if (rules.some(needsName)) header.push('NAME');

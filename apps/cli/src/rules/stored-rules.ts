@@ -21,6 +21,12 @@ import {
 
 type RuleWrite = Omit<StoredRule, 'version'>;
 
+interface RuleListing {
+  readonly documents?: readonly StoredRule[];
+  readonly unreadable?: readonly string[];
+  readonly missing?: readonly StoredRule[];
+}
+
 const FAMILY = 'config/alert-rules';
 
 /** Turns `alert-rules/NAME` into `alert-rules/KEY` if the name cannot be a key. Any other argument stays. */
@@ -37,9 +43,12 @@ export class StoredRules {
 
   private constructor(
     private readonly configSync: BrokerApi,
+    /** The rules in force, including those of `missingKeys`. */
     readonly documents: readonly StoredRule[],
     /** A message for each document that is corrupt in the source of truth. */
     readonly unreadable: readonly string[],
+    /** The keys of the rules that the source of truth has lost. */
+    readonly missingKeys: ReadonlySet<string>,
   ) {
     this.#byKey = new Map(documents.map((one) => [one.key, one]));
   }
@@ -47,10 +56,12 @@ export class StoredRules {
   /** Reads the documents. Later writes fail if their document has changed since. */
   static async read(flags: ConfigSyncFlags): Promise<StoredRules> {
     const configSync = await configSyncOf(flags);
-    const listing = (await configSync.request('GET', FAMILY)) as Partial<StoredRules> | undefined;
+    const listing = (await configSync.request('GET', FAMILY)) as RuleListing | undefined;
     if (listing?.documents === undefined)
       throw new Failure(`the server is not config-sync; ${CONFIG_SYNC_REMEDY}`);
-    return new StoredRules(configSync, listing.documents, listing.unreadable ?? []);
+    const { documents, unreadable = [], missing = [] } = listing;
+    const missingKeys = new Set(missing.map(({ key }) => key));
+    return new StoredRules(configSync, [...documents, ...missing], unreadable, missingKeys);
   }
 
   /** The built-in and the stored rules. */
@@ -79,7 +90,7 @@ export class StoredRules {
   }
 
   async put(key: string, value: RuleDocument, option?: 'allowBroken'): Promise<void> {
-    const version = this.#find(key)?.version;
+    const version = this.#findVersion(key);
     const headers: Record<string, string> =
       version === undefined ? { 'if-none-match': '*' } : { 'if-match': `"${version}"` };
     const query = option === undefined ? '' : `?${option}=true`;
@@ -120,8 +131,13 @@ export class StoredRules {
 
   #changesOf(rules: readonly Pick<Document, 'key' | 'value'>[]): (Change & Document)[] {
     return rules.map(({ key, value }) => {
-      return { family: 'alert-rules', key, value, version: this.#find(key)?.version ?? '0-0' };
+      return { family: 'alert-rules', key, value, version: this.#findVersion(key) ?? '0-0' };
     });
+  }
+
+  /** A lost rule is written as a new one, which every version of config-sync accepts. */
+  #findVersion(key: string): string | undefined {
+    return this.missingKeys.has(key) ? undefined : this.#find(key)?.version;
   }
 
   #find(key: string): StoredRule | undefined {

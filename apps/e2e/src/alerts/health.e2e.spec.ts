@@ -105,6 +105,11 @@ test('a Consul that returns empty fails health, which names the remedy', async (
     .toEqual(exits(1, /^Consul has lost .*\(alert-rules\/Queue\); run "ringwatch config refill"/m));
 });
 
+test('both delete commands find the lost rule', async () => {
+  expect(await cli('rules', 'delete', '--dry-run', 'Queue')).toEqual(exits(0, /would delete Queue/));
+  expect(await cli('config', 'delete', '--dry-run', 'alert-rules/Queue')).toEqual(exits(0, /queued > 9/));
+});
+
 test('the page and an alert name the loss', PAGE_TEST, async () => {
   const read = await openFindings('Degraded: Consul lost documents');
   await expect.poll(read, WAIT).toMatch(/attention. Consul has lost[^]*Problem: Consul lost documents/);

@@ -9,7 +9,10 @@ export const FAMILY = 'config/alert-rules';
 /** config-sync has validated the value. */
 const value = z.custom<RuleDocument>();
 export const storedRule = z.object({ key: z.string(), version: z.string(), value });
-export const storedRules = z.object({ documents: z.array(storedRule) });
+/** The rules in force, including those that the source of truth has lost. */
+export const storedRules = z
+  .object({ documents: z.array(storedRule), missing: z.array(storedRule).default([]) })
+  .transform(({ documents, missing }) => ({ documents: [...documents, ...missing] }));
 const history = z.object({
   versions: z.array(z.object({ atMs: z.number().optional(), value: value.optional() })),
 });

@@ -10,7 +10,7 @@ import { idOf, type ConfigDocument, type Stamp } from '../document.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 import { abbreviateList } from '../source-status.ts';
 import { compareVersions, formatVersion, type ConfigVersion } from '../version.ts';
-import { batchesOf, type Change, type Read } from '../write/change.ts';
+import { batchesOf, isLostVersion, type Change, type Read } from '../write/change.ts';
 import { contended, type Commit } from '../write/transaction.ts';
 import type { WriteChecks } from '../write/write-checks.ts';
 import { Draft, plannedVersion, type PlanError } from './draft.ts';
@@ -117,7 +117,7 @@ async function commitBatch(
 
 function mismatchOf(named: { family: string; key: string }, read: Read, planned: ConfigVersion): string[] {
   const version = plannedVersion(read);
-  if (compareVersions(version, planned) === 0) return [];
+  if (compareVersions(version, planned) === 0 || isLostVersion(read, planned)) return [];
   return [`${idOf(named)} (version ${formatVersion(version)}, not ${formatVersion(planned)})`];
 }
 

@@ -12,8 +12,8 @@ import type { Namespace } from '../namespace.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 import { abbreviateList } from '../source-status.ts';
 import { NO_VERSION, type ConfigVersion } from '../version.ts';
-import { ABSENT, exists, type Change, type Read } from '../write/change.ts';
-import { checkCount, createdBy } from '../write/guards.ts';
+import { ABSENT, exists, isDeletable, type Change, type Read } from '../write/change.ts';
+import { checkCount, countStored, createdBy } from '../write/guards.ts';
 import { referencesOf, storageInUse, targetMissing, targetOf, type Reference } from '../write/references.ts';
 import { addRevocations } from '../write/revocations.ts';
 import { checkChange, type WriteChecks } from '../write/write-checks.ts';
@@ -79,7 +79,7 @@ export class Draft {
     return this.#changes.toSorted((a, b) => rank(a) - rank(b) || (a.key < b.key ? -1 : 1));
   }
 
-  /** The stored keys of a family. Each family is listed once. */
+  /** The stored and the lost keys of a family. Each family is listed once. */
   async stored(family: string): Promise<ReadonlyMap<string, Read>> {
     const stored = this.#stored.get(family) ?? (await this.authority.readFamily(family));
     this.#stored.set(family, stored);
@@ -103,7 +103,8 @@ export class Draft {
     const text = await addRevocations(this.authority, { family, key, text: given, read }, this.clock.nowMs());
     if (text !== given)
       this.warnings.push(`${idOf({ family, key })} keeps revocations that the new value lacks`);
-    if (read.unreadable === undefined && read.document?.text === text) this.unchanged += 1;
+    const isUnchanged = text === undefined ? !isDeletable(read) : read.document?.text === text;
+    if (isUnchanged) this.unchanged += 1;
     else this.#changes.push({ family, key, text, read });
     return read;
   }
@@ -119,7 +120,8 @@ export class Draft {
       const changes = this.#changes.filter((change) => change.family === family);
       const created = createdBy(changes);
       const whole = { family, key: WHOLE_FAMILY };
-      if (created > 0) this.attempt(whole, () => checkCount(this.namespace, family, stored.size + created));
+      if (created > 0)
+        this.attempt(whole, () => checkCount(this.namespace, family, countStored(stored) + created));
       if (this.namespace.kindOf(family) !== 'dashboards') continue;
       let storedBytes = 0;
       for (const { document } of stored.values()) storedBytes += Buffer.byteLength(document?.text ?? '');
@@ -197,8 +199,8 @@ export class Draft {
     const { family } = reference;
     const changed = new Set(this.#changes.map(idOf));
     const users = new Map<string, string[]>();
-    for (const [key, { document }] of await this.stored(family)) {
-      const target = targetOf(reference, document?.text);
+    for (const [key, { document, lost }] of await this.stored(family)) {
+      const target = targetOf(reference, (document ?? lost)?.text);
       if (target === undefined || changed.has(idOf({ family, key }))) continue;
       users.getOrInsert(target, []).push(key);
     }

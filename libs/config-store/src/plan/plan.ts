@@ -3,7 +3,7 @@ import { Fault, type Clock } from '@ringwatch/kernel';
 import type { Namespace } from '../namespace.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 import type { ConfigVersion } from '../version.ts';
-import { exists, type Change } from '../write/change.ts';
+import { exists, isDeletable, type Change } from '../write/change.ts';
 import type { WriteChecks } from '../write/write-checks.ts';
 import { Draft, plannedVersion, WHOLE_FAMILY, type PlanError } from './draft.ts';
 
@@ -63,7 +63,7 @@ export async function plan(
 
 async function pruneFamily(draft: Draft, family: string, force: boolean): Promise<void> {
   const live = [...(await draft.stored(family))].filter(
-    ([key, read]) => exists(read) && isValidKey(draft.namespace, family, key),
+    ([key, read]) => isDeletable(read) && isValidKey(draft.namespace, family, key),
   );
   const pruned = live.filter(([key]) => !draft.has({ family, key }));
   for (const [key] of pruned) await draft.propose({ family, key }, undefined);
@@ -86,7 +86,7 @@ function isValidKey(namespace: Namespace, family: string, key: string): boolean 
 }
 
 function describe({ family, key, text, read }: Change): PlannedChange {
-  const before = read.document?.text;
+  const before = read.document?.text ?? (text === undefined ? read.lost?.text : undefined);
   return {
     family,
     key,

@@ -3,7 +3,7 @@
  *
  * 1. A document that only the copy has is an orphan, which is reported and never deleted. A document that is
  * unreadable in the source of truth keeps its last good content in the copy.
- * 2. A family that lacks too many documents is held: its copy is left unchanged.
+ * 2. A family that lacks too many documents is held: only its tombstones are copied.
  * 3. A tombstone is kept for 24 h. It is then purged from the source of truth once the copy has it, and after
  * that from the copy. Deleted documents therefore never reappear, and tombstones do not accumulate.
  * 4. A mismatch is an orphan, a manual edit, or the loss of a version that the copy is known to have had.
@@ -63,10 +63,10 @@ export class FamilySync {
     for (const id of this.orphans) this.context.stats.recordMismatch(id, !known.has(id));
     this.isHeld = shrinksTooMuch(copied.filter(({ text }) => text !== undefined).length, this.orphans.length);
     this.fault = undefined;
-    if (this.isHeld) return;
     const stored = new Map(copied.map((one) => [one.key, one]));
     const differing: ConfigDocument[] = [];
     for (const document of this.mirror.documents.values()) {
+      if (this.isHeld && document.text !== undefined) continue;
       const { version = NO_VERSION, text } = stored.get(document.key) ?? {};
       if (compareVersions(version, document.version) !== 0 || text !== document.text)
         differing.push(document);
@@ -75,7 +75,7 @@ export class FamilySync {
     for (const key of this.#settled.keys()) if (!this.mirror.documents.has(key)) this.#settled.delete(key);
     await this.#isolate(async () => {
       await this.#write(differing, (document) => this.#recordDifference(stored.get(document.key), document));
-      await this.#purgeTombstones(copied);
+      if (!this.isHeld) await this.#purgeTombstones(copied);
     });
   }
 

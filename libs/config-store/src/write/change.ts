@@ -3,6 +3,7 @@ import { OPERATIONS_MAX } from '@ringwatch/consul-client';
 import type { Fault } from '@ringwatch/kernel';
 import type { ConfigDocument, Stamp } from '../document.ts';
 import { QUERY_FAMILIES } from '../families.ts';
+import { compareVersions, type ConfigVersion } from '../version.ts';
 
 const BATCH_DOCUMENTS_MAX = 30;
 /** Consul's limit of 512 KiB, less the space for two heads. */
@@ -22,6 +23,11 @@ export interface Read {
   readonly epoch?: number;
   /** The revision of the document's history record, if it was written with one. */
   readonly revision?: number | undefined;
+  /**
+   * Set if the key is missing but the document is still in force, as after the restore of a snapshot that
+   * precedes it. A write may create such a document again, replace this version, or delete it.
+   */
+  readonly lost?: ConfigDocument;
 }
 
 export const ABSENT: Read = { document: undefined, cas: 0 };
@@ -31,6 +37,16 @@ export function exists({ document, unreadable }: Read): boolean {
   return document?.text !== undefined || unreadable !== undefined;
 }
 
+/** True if a deletion has something to delete. */
+export function isDeletable(read: Read): boolean {
+  return exists(read) || read.lost !== undefined;
+}
+
+/** True if `version` is that of a lost document. */
+export function isLostVersion({ lost }: Read, version: ConfigVersion): boolean {
+  return lost !== undefined && compareVersions(lost.version, version) === 0;
+}
+
 export interface Change {
   readonly family: string;
   readonly key: string;
@@ -38,6 +54,12 @@ export interface Change {
   readonly text: string | undefined;
   /** The version to replace. */
   readonly read: Read;
+}
+
+/** The version that a change replaces, if the history may lack it. Restoring a lost version replaces none. */
+export function findUnrecorded({ text, read }: Change): ConfigDocument | undefined {
+  if (read.lost !== undefined) return read.lost.text === text ? undefined : read.lost;
+  return read.revision === undefined ? read.document : undefined;
 }
 
 /** True if the change and its history records do not fit in one transaction. */
@@ -67,10 +89,10 @@ export function batchesOf(changes: readonly Change[], stamp: Stamp): readonly (r
 }
 
 /** Counts the document, its record, and the record of a previous version that has none. */
-function costOf({ text, read }: Change, stamp: Stamp): { operations: number; bytes: number } {
-  const sizes = [encodedBytes(text, stamp), encodedBytes(text, stamp)];
-  if (read.document !== undefined && read.revision === undefined)
-    sizes.push(encodedBytes(read.document.text, read.document));
+function costOf(change: Change, stamp: Stamp): { operations: number; bytes: number } {
+  const sizes = [encodedBytes(change.text, stamp), encodedBytes(change.text, stamp)];
+  const previous = findUnrecorded(change);
+  if (previous !== undefined) sizes.push(encodedBytes(previous.text, previous));
   return { operations: sizes.length, bytes: sizes.reduce((sum, size) => sum + size) };
 }
 

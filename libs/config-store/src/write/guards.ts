@@ -12,9 +12,9 @@ import { Fault, SingleFlight } from '@ringwatch/kernel';
 import { checkDashboardBytes, documentBytesOf } from '../dashboards/dashboard-quota.ts';
 import { QUERY_DOCUMENTS_MAX } from '../families.ts';
 import { advanceHead, decodeHead, EMPTY_HEAD, encodeHead, headKeyOf, type FamilyHead } from '../layout.ts';
-import type { Namespace, NamespaceKv } from '../namespace.ts';
-import { exists, type Change } from './change.ts';
-import { listFamily, readDocuments, readFamily } from './read-documents.ts';
+import type { Namespace } from '../namespace.ts';
+import { exists, type Change, type Read } from './change.ts';
+import { listFamily, readDocuments, readFamily, type DocumentKv } from './read-documents.ts';
 import { QUERY_REFERENCE, storageInUse, targetMissing, targetOf } from './references.ts';
 
 /** @throws {Fault} `resource_exhausted`, reason `family_full`, if `count` keys exceed the family's limit. */
@@ -29,7 +29,7 @@ export function checkCount(namespace: Namespace, family: string, count: number):
  * Checks `changes`, and returns the operations on heads that must be part of their transaction.
  * @throws {Fault} `family_full`, `query_storage_missing`, `query_storage_in_use`.
  */
-export async function guard(store: NamespaceKv, changes: readonly Change[]): Promise<readonly KvOperation[]> {
+export async function guard(store: DocumentKv, changes: readonly Change[]): Promise<readonly KvOperation[]> {
   const { namespace } = store;
   const queryChanges = changes.filter(({ family }) => namespace.kindOf(family) === 'query');
   const heads = await guardQueryFamilies(store, queryChanges);
@@ -44,7 +44,7 @@ export async function guard(store: NamespaceKv, changes: readonly Change[]): Pro
 }
 
 async function guardQueryFamilies(
-  store: NamespaceKv,
+  store: DocumentKv,
   changes: readonly Change[],
 ): Promise<readonly KvOperation[]> {
   const of = (family: string): readonly Change[] => changes.filter((change) => change.family === family);
@@ -68,7 +68,7 @@ export async function shrinkHead(kv: KvStore, family: string): Promise<readonly 
 }
 
 async function headOperations(
-  store: NamespaceKv,
+  store: DocumentKv,
   family: string,
   changes: readonly Change[],
   isDependency: boolean,
@@ -93,7 +93,7 @@ async function headOperations(
   return [{ kind: 'put', key, value: encodeHead(advanceHead(head, keys, created)), cas }];
 }
 
-async function checkDashboardCapacity(store: NamespaceKv, changes: readonly Change[]): Promise<void> {
+async function checkDashboardCapacity(store: DocumentKv, changes: readonly Change[]): Promise<void> {
   const { entries } = await listFamily(store, 'dashboards');
   const created = createdBy(changes);
   if (created > 0) checkCount(store.namespace, 'dashboards', entries.length + created);
@@ -101,7 +101,7 @@ async function checkDashboardCapacity(store: NamespaceKv, changes: readonly Chan
   checkDashboardBytes(storedBytes, changes);
 }
 
-async function checkStorages(store: NamespaceKv, changes: readonly Change[]): Promise<void> {
+async function checkStorages(store: DocumentKv, changes: readonly Change[]): Promise<void> {
   const { family, target } = QUERY_REFERENCE;
   const keys = new Set(
     changes.flatMap((one) => (one.family === family && targetOf(QUERY_REFERENCE, one.text)) || []),
@@ -114,19 +114,23 @@ async function checkStorages(store: NamespaceKv, changes: readonly Change[]): Pr
 }
 
 async function checkUnused(
-  store: NamespaceKv,
+  store: DocumentKv,
   storages: readonly string[],
   own: readonly Change[],
 ): Promise<void> {
   const stored = await readFamily(store, 'query-routes');
   const targets = new Map(
-    [...stored].map(([key, read]) => [key, targetOf(QUERY_REFERENCE, read.document?.text)]),
+    [...stored].map(([key, read]) => [key, targetOf(QUERY_REFERENCE, (read.document ?? read.lost)?.text)]),
   );
   for (const { key, text } of own) targets.set(key, targetOf(QUERY_REFERENCE, text));
   for (const storage of storages) {
     const routes = [...targets].flatMap(([key, target]) => (target === storage ? [key] : []));
     if (routes.length > 0) throw storageInUse(storage, routes);
   }
+}
+
+export function countStored(reads: ReadonlyMap<string, Read>): number {
+  return [...reads.values()].filter(({ cas }) => cas !== 0).length;
 }
 
 export function createdBy(changes: readonly Change[]): number {
@@ -136,7 +140,7 @@ export function createdBy(changes: readonly Change[]): number {
 /** Concurrent transactions share a listing. */
 const keyCounts = new WeakMap<KvStore, SingleFlight<number>>();
 
-function countKeys(store: NamespaceKv, family: string): Promise<number> {
+function countKeys(store: DocumentKv, family: string): Promise<number> {
   const counts = keyCounts.getOrInsertComputed(store.kv, () => new SingleFlight<number>());
   return counts.run(
     store.namespace.kvKeyOf(family, ''),

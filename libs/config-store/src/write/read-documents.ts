@@ -8,6 +8,17 @@ import { DASHBOARD_PREFIX, HEAD_PREFIX, QUERY_PREFIX, withoutFolders } from '../
 import type { Namespace, NamespaceKv } from '../namespace.ts';
 import { ABSENT, type Read } from './change.ts';
 
+/** The documents in the memory of this process, including tombstones. */
+export interface DocumentMemory {
+  readonly documents: readonly ConfigDocument[];
+  findDocument(family: string, key: string): ConfigDocument | undefined;
+}
+
+export interface DocumentKv extends NamespaceKv {
+  /** Reveals lost documents. It is read before `kv`, so that a concurrent write cannot look like a loss. */
+  readonly memory?: DocumentMemory | undefined;
+}
+
 /** Returns the epoch, and creates it if there is none. @throws {Fault} as {@link decodeEpoch}. */
 export async function ensureEpoch({ kv, namespace }: NamespaceKv): Promise<number> {
   const { metaKey } = namespace.layout;
@@ -20,29 +31,41 @@ export async function ensureEpoch({ kv, namespace }: NamespaceKv): Promise<numbe
 
 /** Returns each of `names` with its current state. */
 export async function readDocuments<T extends Pick<ConfigDocument, 'family' | 'key'>>(
-  store: NamespaceKv,
+  store: DocumentKv,
   names: readonly T[],
 ): Promise<readonly (T & { readonly read: Read })[]> {
   if (names.length === 0) return [];
-  const { kv, namespace } = store;
+  const { kv, namespace, memory } = store;
+  const remembered = names.map(({ family, key }) => memory?.findDocument(family, key));
   const keys = [namespace.layout.metaKey, ...names.map(({ family, key }) => namespace.kvKeyOf(family, key))];
   const [meta, ...entries] = await Promise.all(keys.map((key) => kv.get(key))).catch((error: unknown) => {
     throw withRemedy(namespace, error, names);
   });
   const epoch = entries.some((entry) => entry !== undefined) ? await epochOf(store, meta) : 0;
-  return names.map((name, at) => ({ ...name, read: readOf(namespace, entries[at], epoch) }));
+  return names.map((name, at) => {
+    const entry = entries[at];
+    return {
+      ...name,
+      read: entry === undefined ? readAbsent(remembered[at]) : readOf(namespace, entry, epoch),
+    };
+  });
 }
 
-/** Returns every stored key of a family, including tombstones and unreadable documents. */
-export async function readFamily(store: NamespaceKv, family: string): Promise<ReadonlyMap<string, Read>> {
-  const { kv, namespace } = store;
+/** Returns every key of a family, including tombstones and unreadable documents, and the lost ones. */
+export async function readFamily(store: DocumentKv, family: string): Promise<ReadonlyMap<string, Read>> {
+  const { kv, namespace, memory } = store;
+  const remembered = memory?.documents.filter((one) => one.family === family && one.text !== undefined);
   const prefix = namespace.kvKeyOf(family, '');
   const [meta, { entries }] = await Promise.all([
     kv.get(namespace.layout.metaKey),
     listFamily(store, family),
   ]);
   const epoch = entries.length > 0 ? await epochOf(store, meta) : 0;
-  return new Map(entries.map((entry) => [entry.key.slice(prefix.length), readOf(namespace, entry, epoch)]));
+  const reads = new Map(
+    entries.map((entry) => [entry.key.slice(prefix.length), readOf(namespace, entry, epoch)]),
+  );
+  for (const document of remembered ?? []) reads.getOrInsert(document.key, readAbsent(document));
+  return reads;
 }
 
 /** Lists the undecoded entries of a family. */
@@ -77,8 +100,11 @@ async function epochOf(store: NamespaceKv, meta: KvEntry | undefined): Promise<n
   return meta === undefined ? ensureEpoch(store) : decodeEpoch(meta);
 }
 
-function readOf(namespace: Namespace, entry: KvEntry | undefined, epoch: number): Read {
-  if (entry === undefined) return ABSENT;
+function readAbsent(remembered: ConfigDocument | undefined): Read {
+  return remembered?.text === undefined ? ABSENT : { ...ABSENT, lost: remembered };
+}
+
+function readOf(namespace: Namespace, entry: KvEntry, epoch: number): Read {
   const cas = entry.modifyIndex;
   try {
     return { document: decodeEntry(namespace, entry, epoch), cas, revision: revisionOf(entry) };

@@ -20,11 +20,11 @@ import {
   recordOf,
   type HistoryRecord,
 } from '../history/history.ts';
-import type { FamilyKind, Namespace, NamespaceKv } from '../namespace.ts';
+import type { FamilyKind, Namespace } from '../namespace.ts';
 import type { ConfigVersion } from '../version.ts';
-import { isOversized, type Change } from './change.ts';
+import { findUnrecorded, isOversized, type Change } from './change.ts';
 import { guard, shrinkHead } from './guards.ts';
-import { ensureEpoch, withRemedy } from './read-documents.ts';
+import { ensureEpoch, withRemedy, type DocumentKv } from './read-documents.ts';
 
 /** Attempts while other processes change a head. Each conflict means that another write succeeded. */
 const ATTEMPTS_MAX = 50;
@@ -52,7 +52,7 @@ export class Transactions {
   /** Concurrent writes of dashboards would all pass the check of the family's size. */
   readonly #dashboards = new Semaphore(1);
 
-  constructor(private readonly store: NamespaceKv) {}
+  constructor(private readonly store: DocumentKv) {}
 
   /**
    * Commits one batch of `batchesOf`. Returns undefined if a document has changed since it was read.
@@ -142,11 +142,14 @@ export class Transactions {
       const change = { family, key, text, read };
       const next = (last: number): HistoryRecord => ({ ...stamp, text, revision: last + 1 });
       if (read.revision !== undefined) return { ...change, records: [next(read.revision)] };
-      if (read.cas === 0 && !listsNew && !isOversized(change, stamp))
+      const previous = findUnrecorded(change);
+      if (read.cas === 0 && previous === undefined && !listsNew && !isOversized(change, stamp))
         return { ...change, records: [next(0)], isAssumedNew: true };
-      const last = (await listRecords(this.store, change))[0]?.revision ?? 0;
-      if (read.document === undefined) return { ...change, records: [next(last)] };
-      return { ...change, records: [recordOf(read.document, last + 1), next(last + 1)] };
+      const [newest] = await listRecords(this.store, change);
+      const last = newest?.revision ?? 0;
+      if (previous === undefined || previous.version.index === newest?.index)
+        return { ...change, records: [next(last)] };
+      return { ...change, records: [recordOf(previous, last + 1), next(last + 1)] };
     });
     return Promise.all(recorded);
   }

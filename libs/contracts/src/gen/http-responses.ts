@@ -964,6 +964,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
     readonly unreadable: ReadonlyArray<string>;
     /** Documents in force that the source of truth has lost */
@@ -1013,6 +1015,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
   };
   readonly listBuckets: {
@@ -1051,6 +1055,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
     readonly unreadable: ReadonlyArray<string>;
     /** Documents in force that the source of truth has lost */
@@ -1089,6 +1095,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
   };
   readonly listRoutes: {
@@ -1128,6 +1136,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
     readonly unreadable: ReadonlyArray<string>;
     /** Documents in force that the source of truth has lost */
@@ -1167,6 +1177,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
   };
   readonly listBrokers: {
@@ -1233,6 +1245,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
     readonly unreadable: ReadonlyArray<string>;
     /** Documents in force that the source of truth has lost */
@@ -1299,6 +1313,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
   };
   readonly listAlertRules: {
@@ -1356,6 +1372,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
     readonly unreadable: ReadonlyArray<string>;
     /** Documents in force that the source of truth has lost */
@@ -1413,6 +1431,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
   };
   readonly listFeatureFlags: {
@@ -1442,6 +1462,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
     readonly unreadable: ReadonlyArray<string>;
     /** Documents in force that the source of truth has lost */
@@ -1471,6 +1493,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
   };
   readonly listAccess: {
@@ -1515,6 +1539,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
     readonly unreadable: ReadonlyArray<string>;
     /** Documents in force that the source of truth has lost */
@@ -1559,6 +1585,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
   };
   readonly listQueryStorages: {
@@ -1586,6 +1614,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
     readonly unreadable: ReadonlyArray<string>;
     /** Documents in force that the source of truth has lost */
@@ -1613,6 +1643,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
   };
   readonly listQueryRoutes: {
@@ -1646,6 +1678,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
     readonly unreadable: ReadonlyArray<string>;
     /** Documents in force that the source of truth has lost */
@@ -1679,6 +1713,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
   };
   readonly listDashboards: {
@@ -1707,6 +1743,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
     readonly unreadable: ReadonlyArray<string>;
     /** Documents in force that the source of truth has lost */
@@ -1735,6 +1773,8 @@ export interface ConfigSyncResponses {
       readonly by?: string;
       /** Why the document is unreadable in the source of truth; value is then the last good one */
       readonly unreadable?: string;
+      /** The source of truth has lost the document, which is still in force */
+      readonly missing?: true;
     }>;
   };
   readonly getStorageClusters: {
@@ -1783,6 +1823,8 @@ export interface ConfigSyncResponses {
     readonly by?: string;
     /** Why the document is unreadable in the source of truth; value is then the last good one */
     readonly unreadable?: string;
+    /** The source of truth has lost the document, which is still in force */
+    readonly missing?: true;
   };
   readonly putStorageClusters: {
     readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
@@ -1877,6 +1919,8 @@ export interface ConfigSyncResponses {
     readonly by?: string;
     /** Why the document is unreadable in the source of truth; value is then the last good one */
     readonly unreadable?: string;
+    /** The source of truth has lost the document, which is still in force */
+    readonly missing?: true;
   };
   readonly putBuckets: {
     readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
@@ -1961,6 +2005,8 @@ export interface ConfigSyncResponses {
     readonly by?: string;
     /** Why the document is unreadable in the source of truth; value is then the last good one */
     readonly unreadable?: string;
+    /** The source of truth has lost the document, which is still in force */
+    readonly missing?: true;
   };
   readonly putRoutes: {
     readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
@@ -2073,6 +2119,8 @@ export interface ConfigSyncResponses {
     readonly by?: string;
     /** Why the document is unreadable in the source of truth; value is then the last good one */
     readonly unreadable?: string;
+    /** The source of truth has lost the document, which is still in force */
+    readonly missing?: true;
   };
   readonly putBrokers: {
     readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
@@ -2203,6 +2251,8 @@ export interface ConfigSyncResponses {
     readonly by?: string;
     /** Why the document is unreadable in the source of truth; value is then the last good one */
     readonly unreadable?: string;
+    /** The source of truth has lost the document, which is still in force */
+    readonly missing?: true;
   };
   readonly putAlertRules: {
     readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
@@ -2296,6 +2346,8 @@ export interface ConfigSyncResponses {
     readonly by?: string;
     /** Why the document is unreadable in the source of truth; value is then the last good one */
     readonly unreadable?: string;
+    /** The source of truth has lost the document, which is still in force */
+    readonly missing?: true;
   };
   readonly putFeatureFlags: {
     readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
@@ -2376,6 +2428,8 @@ export interface ConfigSyncResponses {
     readonly by?: string;
     /** Why the document is unreadable in the source of truth; value is then the last good one */
     readonly unreadable?: string;
+    /** The source of truth has lost the document, which is still in force */
+    readonly missing?: true;
   };
   readonly putAccess: {
     readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
@@ -2454,6 +2508,8 @@ export interface ConfigSyncResponses {
     readonly by?: string;
     /** Why the document is unreadable in the source of truth; value is then the last good one */
     readonly unreadable?: string;
+    /** The source of truth has lost the document, which is still in force */
+    readonly missing?: true;
   };
   readonly putQueryStorages: {
     readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
@@ -2521,6 +2577,8 @@ export interface ConfigSyncResponses {
     readonly by?: string;
     /** Why the document is unreadable in the source of truth; value is then the last good one */
     readonly unreadable?: string;
+    /** The source of truth has lost the document, which is still in force */
+    readonly missing?: true;
   };
   readonly putQueryRoutes: {
     readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
@@ -2589,6 +2647,8 @@ export interface ConfigSyncResponses {
     readonly by?: string;
     /** Why the document is unreadable in the source of truth; value is then the last good one */
     readonly unreadable?: string;
+    /** The source of truth has lost the document, which is still in force */
+    readonly missing?: true;
   };
   readonly putDashboards: {
     readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";

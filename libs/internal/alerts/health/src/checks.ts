@@ -72,8 +72,8 @@ export const CHECKS: readonly Check[] = [
     severity: 'problem',
     title: 'Consul lost documents',
     advice:
-      'The processes keep these documents in force, but they cannot be listed or changed. Run ' +
-      '`ringwatch config refill`, or restore a snapshot of Consul.',
+      'The processes keep these documents in force. Run `ringwatch config refill` to restore them, or ' +
+      '`ringwatch config delete` to remove one.',
     find: (evidence) => findInConfigSync(evidence, READINESS.lost, usesConsul),
     alert: { name: 'RingwatchConfigurationLost', summary: 'Consul has lost documents that are in force' },
   },

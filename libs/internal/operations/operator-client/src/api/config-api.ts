@@ -60,7 +60,8 @@ export interface WriteFlags {
 const BULK_TIMEOUT_MS = 600_000;
 
 /** The remedy for {@link Listing.missing}. */
-export const REFILL_REMEDY = 'run "ringwatch config refill" to restore them';
+export const REFILL_REMEDY =
+  'run "ringwatch config refill" to restore them, or "ringwatch config delete" to remove one';
 
 export const idOf = ({ family, key }: DocumentId): string => `${family}/${key}`;
 export const isFamily = (name: string): boolean => ALL_FAMILIES.some((family) => family === name);

@@ -1,7 +1,8 @@
 /**
  * Decides which documents the control leader commits. The functions are pure.
  *
- * 1. Only a tombstone deletes a document. An absent, unreadable or held document stays as committed.
+ * 1. Only a tombstone deletes a document. An absent or unreadable document stays as committed, and so does
+ *    a document of a held family that has no tombstone.
  * 2. A listing of the source of truth that began after the table was read is current by construction, so it
  *    replaces any version. A restored or rebuilt Consul takes effect in this way.
  * 3. Without such a listing, only later versions from the Redis copy are committed. The leader's snapshot
@@ -44,7 +45,7 @@ export function changesOf(
 ): PendingChange[] {
   const { own, copied, listed, held, unreadable } = from;
   const current = listed ?? copied.filter((one) => isLater(one, committed.get(one.id)));
-  const trusted = current.filter(({ id }) => !held.includes(familyOfId(id)));
+  const trusted = current.filter(({ id, text }) => text === undefined || !held.includes(familyOfId(id)));
   if (isFirst) {
     const wanted = byId([...own, ...trusted]);
     const isKnown = (listed ?? copied).length > 0 && unreadable.every((id) => wanted.has(id));

@@ -114,6 +114,21 @@ test('a rebuilt Consul takes effect with lower versions, and its missing documen
   expect(follower.documents).toEqual(['brokers/settings', 'routes/ci']);
 });
 
+test('a held family commits a deletion, but no other change', async () => {
+  const [control, { kv, writer }] = [new Control(), await openConsul()];
+  const route = { hosts: 'ci-*', storageCluster: 'main' };
+  for (const key of ['a', 'b', 'c', 'd', 'e']) await writer.put('routes', key, route);
+  control.leader = await control.start({ kv });
+  const follower = await control.start({});
+  await expect.poll(() => follower.documents, PATIENCE).toHaveLength(5);
+  await kv.transact([{ kind: 'delete-tree', prefix: 'ringwatch/config/routes/' }]);
+  await writer.put('routes', 'new', route);
+  await writer.deleteMissing('routes', 'a');
+  await expect
+    .poll(() => follower.documents, PATIENCE)
+    .toEqual(['routes/b', 'routes/c', 'routes/d', 'routes/e']);
+});
+
 test('a leader with a stale Redis copy commits only its later documents', async () => {
   const [control, { kv, copy, writer }] = [new Control(), await openConsul()];
   await keep(writer, 10);
