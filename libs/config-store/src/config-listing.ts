@@ -60,7 +60,8 @@ async function checkReadable(
     await kv.get(key, signal);
   } catch (cause) {
     if (toFault(cause).code !== 'permission_denied') throw cause;
-    const remedy = `use a token whose policy grants read on all of key_prefix "${namespace.layout.configPrefix}"`;
+    const { configPrefix } = namespace.layout;
+    const remedy = `use a token whose policy grants read on all of key_prefix "${configPrefix}"`;
     throw new Fault('permission_denied', `Consul ACLs hide "${key}": ${remedy}`, {
       cause,
       reason: 'consul_filtered',

@@ -2,8 +2,8 @@
  * Reconciles the Redis copy with the source of truth, regardless of who wrote and of any outage.
  *
  * 1. It compares all documents when the copy reconnects, and every 10 s. In between, a change of the
- * shared families compares those, and a change of a query family copies only the changed documents. Repairs go
- * only from the source of truth to the copy. A failure in one family does not block the others.
+ * shared families compares those, and a change of a query family copies only the changed documents. Repairs
+ * go only from the source of truth to the copy. A failure in one family does not block the others.
  * 2. If the copy is ahead, the source of truth was rolled back (restored or wiped). The relay then starts a
  * new epoch, so that the current documents supersede all earlier ones. It reads the source of truth after the
  * copy, because a writer may just have been faster than the watch. An unreadable epoch is replaced too.

@@ -278,6 +278,7 @@ function checkVersion(
     const detail = `${unreadable.detail}; write it without a condition`;
     throw new Fault('failed_precondition', detail, { reason: 'version_mismatch' });
   }
-  const detail = `the document has version ${formatVersion(lost?.version ?? version)}, not ${formatVersion(expected)}`;
+  const actual = formatVersion(lost?.version ?? version);
+  const detail = `the document has version ${actual}, not ${formatVersion(expected)}`;
   throw new Fault('failed_precondition', detail, { reason: 'version_mismatch' });
 }

@@ -70,7 +70,8 @@ export class Namespace<S extends FamilySchemas = FamilySchemas> {
   definitionOf(family: string): FamilyDefinition {
     const definition = this.#definitions.get(family);
     if (definition !== undefined) return definition;
-    const detail = `no family ${family.slice(0, 128)} in ${this.prefix}; use one of ${this.families.join(', ')}`;
+    const remedy = `use one of ${this.families.join(', ')}`;
+    const detail = `no family ${family.slice(0, 128)} in ${this.prefix}; ${remedy}`;
     throw new Fault('not_found', detail, { reason: 'family_unknown' });
   }
 

@@ -1,4 +1,4 @@
-/** Opens a store or a reader from addresses. Each owns its connections, so that `close` lets a process exit. */
+/** Opens a store or a reader from addresses. Each owns its connections, which its `close` ends. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConsulKv, type ConsulOptions } from '@ringwatch/consul-client';
@@ -70,7 +70,7 @@ export async function openConfigStore<S extends FamilySchemas>(
 function checkStoreOptions(options: OpenConfigStoreOptions): void {
   const absent = (['namespace', 'consul', 'folder'] as const).find((name) => options[name] === undefined);
   if (absent === undefined) return;
-  const detail = `cannot open a configuration store without the option ${absent}; give namespace, consul and folder`;
+  const detail = `cannot open a configuration store without the option ${absent}; it is required`;
   throw new Fault('invalid_argument', detail, { reason: 'config_invalid' });
 }
 

@@ -9,16 +9,18 @@ import { promisify } from 'node:util';
 import { NestFactory } from '@nestjs/core';
 import { ConsulKv } from '@ringwatch/consul-client';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
 import {
   askRedis,
   readReadmeExamples,
   startConsul,
+  startConsulWithAcls,
   startRedis,
   type Missing,
   type Server,
 } from '../../../tools/services/index.mjs';
 import type * as NestExample from '../testdata/readme-nest.ts';
-import { ConfigStore } from './index.ts';
+import { ConfigStore, COPY_APPLIED, defineNamespace, openConfigReader, openConfigStore } from './index.ts';
 
 const README = new URL('../README.md', import.meta.url);
 const RESULTS = fileURLToPath(new URL('../test-results', import.meta.url));
@@ -38,7 +40,7 @@ interface Instance {
   close(): Promise<void>;
 }
 
-async function use(starting: Promise<Server | Missing>): Promise<Server> {
+async function use<T extends Server>(starting: Promise<T | Missing>): Promise<T> {
   const server = await starting;
   if (server.reason !== undefined) throw new Error(server.reason);
   onTestFinished(() => server.stop());
@@ -144,4 +146,26 @@ describe('the README', () => {
       expect(restarted.shipping.getFee('standard')).toBe(7);
     },
   );
+
+  test('needs one ACL rule per store', { ...TEST, tags: ['full'] }, async () => {
+    const [consul, redis] = await Promise.all([use(startConsulWithAcls()), use(startRedis())]);
+    await askRedis(redis.port, 'ACL', 'SETUSER', 'shop', 'on', '>secret', '~shop:*', '&shop:*', '+@all');
+    const createOptions = async (policy: string) => {
+      const { token } = await consul.createToken(`key_prefix "shop/" { policy = "${policy}" }`);
+      const namespace = defineNamespace({ prefix: 'shop', families: { fees: z.number() } });
+      const redisUrl = redis.url.replace('//', '//shop:secret@');
+      return { namespace, consul: { url: consul.url, token }, redisUrl, folder: createFolder() };
+    };
+    const store = await openConfigStore(await createOptions('write'));
+    onTestFinished(() => store.close());
+    const reader = await openConfigReader(await createOptions('read'));
+    onTestFinished(() => reader.close());
+    expect((await store.put('fees', 'standard', 5)).copy).toBe(COPY_APPLIED);
+    expect(await store.history('fees', 'standard')).toHaveLength(1);
+    await expect.poll(() => reader.get('fees', 'standard').value, SOON).toBe(5);
+    const listFaults = (): unknown[] =>
+      [...store.sources, ...reader.sources].flatMap(({ fault }) => fault ?? []);
+    await expect.poll(listFaults, SOON).toEqual([]);
+    await expect.poll(() => store.relayReport?.fault, SOON).toBeUndefined();
+  });
 });

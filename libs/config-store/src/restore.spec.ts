@@ -21,7 +21,8 @@ describe.each(['Consul', 'Redis'])('with a reader of %s', (source) => {
     const copy = source === 'Redis' ? { copy: new MemoryCopy() } : undefined;
     const store = new ConfigStore({ ...common, kv, ...copy });
     const reader = new ConfigReader({ ...common, ...(copy ?? { kv }), families: ALL_FAMILIES });
-    onTestFinished(async () => void (await Promise.all([store.close(), reader.close()])));
+    onTestFinished(() => store.close());
+    onTestFinished(() => reader.close());
     await Promise.all([store.start(), reader.start(), clock.advance(5_000)]);
     await store.put('brokers', 'settings', {});
     /** Saves a snapshot, runs `change`, and restores the snapshot. */

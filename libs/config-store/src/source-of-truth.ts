@@ -97,7 +97,8 @@ export class SourceOfTruth {
     const document = read.document ?? read.lost;
     const records = await listRecords(this.#store, { family, key }).catch((cause: unknown) => {
       if (toFault(cause).code !== 'permission_denied') throw cause;
-      const detail = `Consul denies the history of ${family}/${key}; ${describeHistoryRemedy(this.namespace)}`;
+      const remedy = describeHistoryRemedy(this.namespace);
+      const detail = `Consul denies the history of ${family}/${key}; ${remedy}`;
       throw new Fault('permission_denied', detail, { reason: 'history_denied', cause });
     });
     if (document === undefined && records.length === 0) return [];

@@ -10,7 +10,8 @@ import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { required } from '../required-server.ts';
 import { runCli } from './watched-broker.ts';
 
-const WAIT = { timeout: 90_000, interval: 300 };
+/** A watch sees a restore only when its wait ends, which takes a minute for dashboards. */
+const WAIT = { timeout: 180_000, interval: 300 };
 const root = mkdtempSync(join(tmpdir(), 'ringwatch-restore-'));
 const ruleFile = join(root, 'rules.yml');
 let redis: Server;
@@ -20,7 +21,7 @@ let gateway: string;
 
 async function cli(...args: string[]): Promise<string> {
   const { code, output } = await runCli(system.broker, ...args);
-  expect(code, output).toBe(0);
+  expect({ code, output }).toEqual({ code: 0, output });
   return output;
 }
 

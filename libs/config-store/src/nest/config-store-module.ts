@@ -36,8 +36,8 @@ class StoreLifecycle implements OnApplicationShutdown {
 @Module({})
 export class ConfigStoreModule {
   /**
-   * Import once, in the root module, to make {@link ConfigStore} injectable everywhere. The application starts
-   * even if Consul and Redis are down.
+   * Import once, in the root module, to make {@link ConfigStore} injectable everywhere. The application
+   * starts even if Consul and Redis are down.
    */
   static register(options: OpenConfigStoreOptions): DynamicModule {
     return ConfigStoreModule.registerAsync({ useFactory: () => options });
