@@ -161,6 +161,16 @@ describe.each(['Consul', 'Redis'])('with a reader of %s', (source) => {
     expect(reader.list('query-storages')).toEqual([]);
   });
 
+  test('lost query storages can be released before their lost routes', async () => {
+    const { store, lose } = await openSystem();
+    await lose(async () => {
+      await store.put('query-storages', 's', { type: 'influxdb', address: 'storage:1' });
+      await store.put('query-routes', 'cpu', { storageID: 's', db: 'db' });
+    });
+    expect(await store.release('query-storages')).toEqual(['s']);
+    expect(await store.release('query-routes')).toEqual(['cpu']);
+  });
+
   test('a lost dashboard can be deleted', async () => {
     const { clock, store, lose } = await openSystem();
     await lose(() => store.put('dashboards', 'lost', { title: 'lost', rows: [] }));

@@ -13,7 +13,7 @@ import { checkDashboardBytes, documentBytesOf } from '../dashboards/dashboard-qu
 import { QUERY_DOCUMENTS_MAX } from '../families.ts';
 import { advanceHead, decodeHead, EMPTY_HEAD, encodeHead, headKeyOf, type FamilyHead } from '../layout.ts';
 import type { Namespace } from '../namespace.ts';
-import { exists, type Change, type Read } from './change.ts';
+import { exists, isDeletable, type Change, type Read } from './change.ts';
 import { listFamily, readDocuments, readFamily, type DocumentKv } from './read-documents.ts';
 import { QUERY_REFERENCE, storageInUse, targetMissing, targetOf } from './references.ts';
 
@@ -48,7 +48,7 @@ async function guardQueryFamilies(
   changes: readonly Change[],
 ): Promise<readonly KvOperation[]> {
   const of = (family: string): readonly Change[] => changes.filter((change) => change.family === family);
-  const deleted = of('query-storages').flatMap(({ key, text }) => (text === undefined ? [key] : []));
+  const deleted = of('query-storages').filter(({ text }) => text === undefined);
   const heads = await Promise.all([
     headOperations(store, 'query-storages', of('query-storages'), of('query-routes').length > 0),
     headOperations(store, 'query-routes', of('query-routes'), deleted.length > 0),
@@ -115,7 +115,7 @@ async function checkStorages(store: DocumentKv, changes: readonly Change[]): Pro
 
 async function checkUnused(
   store: DocumentKv,
-  storages: readonly string[],
+  deletions: readonly Change[],
   own: readonly Change[],
 ): Promise<void> {
   const stored = await readFamily(store, 'query-routes');
@@ -123,8 +123,12 @@ async function checkUnused(
     [...stored].map(([key, read]) => [key, targetOf(QUERY_REFERENCE, (read.document ?? read.lost)?.text)]),
   );
   for (const { key, text } of own) targets.set(key, targetOf(QUERY_REFERENCE, text));
-  for (const storage of storages) {
-    const routes = [...targets].flatMap(([key, target]) => (target === storage ? [key] : []));
+  for (const { key: storage, read } of deletions) {
+    // A release reads no document, and must succeed whichever query family is released first.
+    const isRelease = !isDeletable(read);
+    const routes = [...targets]
+      .flatMap(([key, target]) => (target === storage ? [key] : []))
+      .filter((key) => !isRelease || stored.get(key)?.lost === undefined);
     if (routes.length > 0) throw storageInUse(storage, routes);
   }
 }
