@@ -51,8 +51,10 @@ async function write(id: string, value?: object): Promise<void> {
   expect(await response.json()).toMatchObject({ changed: true });
 }
 
+/** Returns the value that the source of truth has, not that of a lost document. */
 async function read(id: string): Promise<unknown> {
-  return ((await (await request('GET', id)).json()) as { value?: unknown }).value;
+  const document = (await (await request('GET', id)).json()) as { value?: unknown; missing?: true };
+  return document.missing === true ? undefined : document.value;
 }
 
 const ruleOf = (expression: string): object => ({ expression, forMs: 0, severity: 'warning' });
