@@ -7,6 +7,8 @@ const SHARED = ['apps/e2e/', 'docker/', 'libs/internal/testing/', 'monitoring/',
 
 /** These subjects run the examples of the manual. */
 const MANUAL_SUBJECTS = new Set(['defaults', 'manual']);
+/** These subjects run the examples of the projects' READMEs. */
+const README_SUBJECTS = new Set(['install', 'query']);
 
 /** The projects of the subjects that do not run all apps. */
 const NARROW_SUBJECTS = new Map([
@@ -27,11 +29,13 @@ export function e2eSubjects() {
 export function affectedSubjects(affectedProjects, changedFiles) {
   const isShared = changedFiles.some((file) => SHARED.some((path) => file.startsWith(path)));
   const isManual = changedFiles.some((file) => file.endsWith('.md'));
+  const isReadme = changedFiles.some((file) => /^(apps|libs)\/.*README\.md$/.test(file));
   return [...e2eSubjects()]
     .filter(
       ([name, projects]) =>
         isShared ||
         (isManual && MANUAL_SUBJECTS.has(name)) ||
+        (isReadme && README_SUBJECTS.has(name)) ||
         projects.some((project) => affectedProjects.includes(project)),
     )
     .map(([name]) => name);

@@ -33,5 +33,11 @@ test('a change selects only the subjects that run an affected project', () => {
   expect(selected).not.toContain('raft');
   expect(selected).not.toContain('durability');
   expect(affectedSubjects(['docs'], ['docs/getting-started.md'])).toEqual(['defaults', 'manual']);
+  expect(affectedSubjects(['raft'], ['libs/raft/README.md'])).toEqual([
+    'defaults',
+    'install',
+    'manual',
+    'query',
+  ]);
   expect(affectedSubjects(['e2e'], ['apps/e2e/src/system.ts'])).toEqual([...e2eSubjects().keys()]);
 });

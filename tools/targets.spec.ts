@@ -89,15 +89,30 @@ describe('affected', { tags: ['full'] }, () => {
     },
   );
 
+  test.each(['hash-ring', 'kernel'])(
+    'by the README of %s are the checks of only that library',
+    async (name) => {
+      const files = `--files=${findLibrary(root, name)}/README.md`;
+      const graph = await readGraphOf('affected', files, '-t', 'lint', 'typecheck', 'test');
+      const checks = Object.keys(graph).filter((task) => !task.endsWith(':build'));
+      const own = ['lint', 'test', 'typecheck'].map((target) => `${name}:${target}`);
+      expect(checks.toSorted()).toEqual(['e2e:test', ...own, 'tools:lint', 'tools:test']);
+    },
+  );
+
   test('by a change of the lint rules is not a product project', async () => {
     expect(await affectedBy('tools/tidy/main.ts')).toEqual(ALWAYS_AFFECTED);
   });
 });
 
 /** Returns the direct dependencies of each task that `nx run-many` would run for `targets`. */
-async function readTaskGraph(...targets: string[]): Promise<Record<string, string[]>> {
+function readTaskGraph(...targets: string[]): Promise<Record<string, string[]>> {
+  return readGraphOf('run-many', '-t', ...targets);
+}
+
+async function readGraphOf(...args: string[]): Promise<Record<string, string[]>> {
   const file = join(env.NX_WORKSPACE_DATA_DIRECTORY, 'task-graph.json');
-  await run('nx', ['run-many', '-t', ...targets, `--graph=${file}`], { cwd: root, env });
+  await run('nx', [...args, `--graph=${file}`], { cwd: root, env });
   const graph = JSON.parse(readFileSync(file, 'utf8')) as {
     tasks: { dependencies: Record<string, string[]> };
   };

@@ -18,8 +18,8 @@ const SOURCES = [
   'rolldown.shared.ts',
   'tools/launch/require-node.mjs',
 ];
-/** Project directories that are generated or are not inputs of a bundle. */
-const OTHER_FOLDERS = ['node_modules', 'dist', 'bundle', 'out-tsc', 'test-results', 'bench'];
+/** The files and directories of a project that are generated or are not inputs of a bundle. */
+const OTHER_NAMES = ['node_modules', 'dist', 'bundle', 'out-tsc', 'test-results', 'bench', 'README.md'];
 
 /**
  * Builds the bundles of `apps` unless they are up to date. Before a build, calls `onBuild` with whether
@@ -49,7 +49,7 @@ export async function updateBundles(root, apps, onBuild) {
  * thousand files in this long-lived process would hold 10 MB for its lifetime.
  */
 function hasNewer(root, stamp) {
-  const others = OTHER_FOLDERS.flatMap((name) => ['-name', name, '-o']).slice(0, -1);
+  const others = OTHER_NAMES.flatMap((name) => ['-name', name, '-o']).slice(0, -1);
   const sources = ['(', '-type', 'f', '-o', '-path', '*/src*', ')'];
   const newer = ['(', ...others, ')', '-prune', '-o', ...sources, '-newer', stamp, '-print', '-quit'];
   return execFileSync('find', [...SOURCES, ...newer], { cwd: root }).length > 0;

@@ -54,6 +54,13 @@ test('one of several concurrent processes builds, and none while nothing changes
   expect(builds()).toBe('begin\nend\n');
 });
 
+test('a changed README triggers no build', async () => {
+  await update();
+  writeFileSync(join(root, 'libs/internal/platform/kernel/README.md'), '# kernel');
+  await update();
+  expect(builds()).toBe('begin\nend\n');
+});
+
 test('a changed or deleted source triggers a build', async () => {
   await update();
   appendFileSync(join(root, 'libs/internal/platform/kernel/src/index.ts'), '// more');

@@ -8,7 +8,9 @@ import { listProjects } from '../services/projects.mjs';
 export function selectScope(base) {
   const folders = listProjectFolders();
   if (base === undefined) return { nxScope: ['run-many'], folders, e2eFolders: ['src'] };
-  const affected = JSON.parse(read('nx', 'show', 'projects', '--affected', `--base=${base}`, '--json'));
+  // With targets, Nx follows their inputs. Without them, it selects all dependents of a changed project.
+  const selection = ['--affected', `--base=${base}`, '-t', 'lint', 'typecheck', 'test', 'contract'];
+  const affected = JSON.parse(read('nx', 'show', 'projects', ...selection, '--json'));
   const changed =
     read('git', 'diff', '--name-only', base) + read('git', 'ls-files', '-o', '--exclude-standard');
   return {
