@@ -15,6 +15,7 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { defineConfig, type Plugin, type RolldownOptions } from 'rolldown';
 
 interface Manifest {
@@ -83,12 +84,17 @@ export function nestBundle({ folder, assets = {}, workers = {} }: NestBundleOpti
     },
     external: (id) => [...external, NATIVE_PACKAGE].some((name) => id === name || id.startsWith(`${name}/`)),
     resolve: { conditionNames: ['@ringwatch/source', 'node'] },
-    plugins: [inlineCreateRequire(), ascii(), completeFolder(folder, manifest, assets, native)],
+    plugins: [
+      inlineCreateRequire(),
+      ascii(),
+      compressMaps(),
+      completeFolder(folder, manifest, assets, native),
+    ],
     output: {
       dir: join(folder, 'bundle'),
       cleanDir: true,
       format: 'esm',
-      sourcemap: true,
+      sourcemap: 'hidden',
       sourcemapExcludeSources: true, // Stack traces need only the locations.
       keepNames: true,
       comments: { legal: true, annotation: false, jsdoc: false }, // V8 keeps the source in memory.
@@ -119,6 +125,20 @@ function ascii(): Plugin {
     generateBundle: (_options, bundle) => {
       for (const output of Object.values(bundle))
         if (output.type === 'chunk') output.code = output.code.replaceAll(/[\u0080-\uffff]/g, escaped);
+    },
+  };
+}
+
+/** Replaces each source map with `NAME.js.map.gz`, which takes a quarter of the space. */
+function compressMaps(): Plugin {
+  return {
+    name: 'compress-maps',
+    generateBundle(_options, bundle) {
+      for (const [name, output] of Object.entries(bundle)) {
+        if (output.type !== 'asset' || !name.endsWith('.js.map')) continue;
+        this.emitFile({ type: 'asset', fileName: `${name}.gz`, source: gzipSync(output.source) });
+        delete bundle[name];
+      }
     },
   };
 }

@@ -12,7 +12,7 @@ const newFolder = () => mkdtempSync(join(tmpdir(), 'ringwatch-package-'));
 function copyPrograms(): string {
   const folder = newFolder();
   const { files } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { files: string[] };
-  const filter = (path: string) => !path.endsWith('.map');
+  const filter = (path: string) => !path.endsWith('.map.gz');
   for (const path of ['package.json', ...files.filter((file) => !/\*|^docs/.test(file))])
     cpSync(join(ROOT, path), join(folder, path), { recursive: true, filter });
   return folder;

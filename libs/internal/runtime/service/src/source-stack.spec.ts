@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { gzipSync } from 'node:zlib';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { SourceStacks } from './source-stack.ts';
@@ -16,7 +17,7 @@ function bundle(): string {
     names: [],
     mappings: 'AAIA;AACA',
   };
-  writeFileSync(`${path}.map`, JSON.stringify(map));
+  writeFileSync(`${path}.map.gz`, gzipSync(JSON.stringify(map)));
   return path;
 }
 
@@ -32,7 +33,7 @@ test('bundle positions are mapped to source positions', () => {
 test('a file without a map, or with a broken one, keeps its positions', () => {
   const path = bundle();
   const stacks = new SourceStacks(new FakeClock());
-  writeFileSync(`${path}.map`, 'nonsense');
+  writeFileSync(`${path}.map.gz`, 'nonsense');
   const stack = `Error\n at ${pathToFileURL(path).href}:1:1\n at file:///nowhere/main.js:1:1`;
   expect(stacks.read(stack)).toBe(stack);
 });
@@ -43,7 +44,7 @@ test('source maps are read at most every ten seconds, and cached positions need 
   const [first, second] = [bundle(), bundle()];
   const at = (path: string, line: number): string => `at ${pathToFileURL(path).href}:${line}:1`;
   expect(stacks.read(at(first, 1))).toBe('at libs/internal/platform/kernel/src/fault.ts:5:1');
-  rmSync(`${first}.map`);
+  rmSync(`${first}.map.gz`);
   expect(stacks.read(at(first, 1))).toBe('at libs/internal/platform/kernel/src/fault.ts:5:1');
   expect(stacks.read(at(second, 1))).toBe(at(second, 1));
   await clock.advance(10_000);

@@ -12,6 +12,7 @@
 import { readFileSync } from 'node:fs';
 import type { SourceMapPayload } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { gunzipSync } from 'node:zlib';
 import type { Clock } from '@ringwatch/kernel';
 import { LRUCache } from 'lru-cache';
 import { findOrigins, type Position } from './source-mappings.ts';
@@ -62,7 +63,8 @@ export class SourceStacks {
 function findSourcePositions(url: string, positions: readonly Position[]): Map<Position, string> {
   const found = new Map<Position, string>();
   try {
-    const map = JSON.parse(readFileSync(`${fileURLToPath(url)}.map`, 'utf8')) as SourceMapPayload;
+    const compressed = readFileSync(`${fileURLToPath(url)}.map.gz`);
+    const map = JSON.parse(gunzipSync(compressed).toString()) as SourceMapPayload;
     for (const [position, { source, line, column }] of findOrigins(map.mappings, positions)) {
       const path = map.sources[source]?.replace(/^(\.\.?\/)+/, '');
       if (path !== undefined) found.set(position, `${path}:${line + 1}:${column + 1}`);

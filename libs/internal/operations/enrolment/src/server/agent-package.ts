@@ -18,10 +18,10 @@ const FIELD = { mode: 100, uid: 108, gid: 116, size: 124, time: 136, checksum: 1
 /** GNU tar warns of the time 0. */
 const FIXED_TIME_SECONDS = 499_162_500;
 
-/** Omits the source maps, which are two thirds of the bundle. */
+/** Omits the source maps, which only logged stack traces need. */
 export async function packAgent(bundle: string): Promise<Buffer> {
   const entries = await readdir(bundle, { recursive: true, withFileTypes: true });
-  const files = entries.filter((entry) => entry.isFile() && !entry.name.endsWith('.map'));
+  const files = entries.filter((entry) => entry.isFile() && !entry.name.endsWith('.map.gz'));
   const paths = files.map((entry) => relative(bundle, join(entry.parentPath, entry.name)));
   const blocks: Buffer[] = [];
   for (const path of paths.toSorted()) {

@@ -125,7 +125,7 @@ test('tar unpacks the package, whose bytes do not depend on the times of its fil
   const bundle = join(folder, 'bundle');
   const files = { 'main.js': 'x'.repeat(512), 'chunks/a.js': 'größe', empty: '' };
   mkdirSync(join(bundle, 'chunks'), { recursive: true });
-  for (const [name, text] of Object.entries({ ...files, 'main.js.map': '{}' }))
+  for (const [name, text] of Object.entries({ ...files, 'main.js.map.gz': '{}' }))
     writeFileSync(join(bundle, name), text);
   const archive = await packAgent(bundle);
   const listed = execFileSync('tar', ['-C', folder, '-xvzf', '-'], { input: archive, encoding: 'utf8' });
