@@ -1455,6 +1455,14 @@ groups:
           description: The system runs without --listen or at another address, so the agents buffer their reports. Start
             it with the flags that `ringwatch health` names, or run `ringwatch join release HOST` for each
             machine that is gone.
+      - alert: RingwatchGatewayUnconfigured
+        expr: max by (job) (last_over_time(ringwatch_health_check_failing{check="gateway-unconfigured"}[1m])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: A gateway is connected to no configuration
+          description: The gateway has no settings or saved dashboards. Start config-sync, and set --consul-url
+            (RINGWATCH_CONSUL_URL) to its Consul, or to config-sync itself.
       - alert: RingwatchConfigurationLost
         expr: max by (job) (last_over_time(ringwatch_health_check_failing{check="consul-lost"}[1m])) > 0
         labels:

@@ -8,15 +8,16 @@ import {
   configFileFields,
   configSyncFields,
   consulTokenFields,
+  consulUrlField,
   durationMsField,
   formerListenFields,
   hostPortField,
+  HTTP_PORTS,
   parsedField,
   portField,
   S3_CREDENTIAL_SOURCES,
   selfReportFields,
   staleAccessFields,
-  urlsField,
 } from '@ringwatch/service';
 import { stripBrackets } from '@ringwatch/kernel';
 import { z } from 'zod';
@@ -34,7 +35,7 @@ const HISTORY_WINDOW =
 /** The broker's startup configuration. Settings that change at run time are in the settings document. */
 export const brokerConfig = z.object({
   ...configFileFields(),
-  ...commonFields({ httpPort: 7101 }),
+  ...commonFields({ httpPort: HTTP_PORTS.broker }),
   grpcPort: portField(7102, 'gRPC port: ingest, queries, subscriptions'),
   peers: z
     .array(hostPortField())
@@ -117,10 +118,7 @@ export const brokerConfig = z.object({
     .default('variables')
     .describe('Source of the keys of S3 buckets that name no credentials: AWS_* variables, or an AWS role'),
   redisCodec: z.enum(['json', 'columns']).default('json').describe('Encoding of raw reports in Redis'),
-  consulUrl: urlsField(
-    ['http', 'https'],
-    'URL of Consul, or of a config-sync with embedded Consul; if unset, default settings apply',
-  ),
+  consulUrl: consulUrlField(),
   ...consulTokenFields(),
   ...configSyncFields(),
   configRedisUrl: parsedField(

@@ -1,6 +1,7 @@
 import type { SettingsHolder } from '@ringwatch/cluster-node';
 import { ConfigSyncFinder, reportVersions } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
+import { describeUnconfigured, UNCONFIGURED } from '@ringwatch/health';
 import { systemClock } from '@ringwatch/kernel/system';
 import { processNameOf, type ConsulLogin, type ServiceProcess } from '@ringwatch/service';
 import { UnaryClients } from '@ringwatch/service/nest';
@@ -13,17 +14,29 @@ export interface ConfigSyncContact {
   readonly finder: ConfigSyncFinder;
   /** Whether the last report arrived. Undefined before the first attempt. */
   isUp: boolean | undefined;
+  /** Returns why this broker has no configuration, or undefined if it has one. */
+  readonly describeUnconfigured: () => string | undefined;
 }
 
-/** Reports this broker's configuration versions to config-sync until the broker stops. */
+/** Reports this broker's versions to config-sync until it stops, and a missing configuration on `/readyz`. */
 export function startVersionReports(
-  { config, lifecycle, logger }: ServiceProcess<BrokerConfig>,
+  { config, lifecycle, logger, readiness }: ServiceProcess<BrokerConfig>,
   { inForce }: SettingsHolder,
   consul: ConsulLogin | undefined,
   certificates: Certificates | undefined,
 ): ConfigSyncContact {
   const finder = new ConfigSyncFinder(consul, { dataDir: config.dataDir, logger });
-  const contact: ConfigSyncContact = { finder, isUp: undefined };
+  const contact: ConfigSyncContact = {
+    finder,
+    isUp: undefined,
+    describeUnconfigured: () =>
+      describeUnconfigured({
+        consulUrl: consul?.url,
+        reader: inForce.reader,
+        knowsConfigSync: config.configSyncGrpc !== undefined || finder.lastKnown.length > 0,
+      }),
+  };
+  readiness.watchProblem(UNCONFIGURED, contact.describeUnconfigured);
   const credentials = memberCredentials(certificates, config, ['config-sync']);
   const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
   const clients = new UnaryClients({ ...service, method: 'ReportVersions', credentials });

@@ -33,6 +33,7 @@ import { inspectLegacyFolder, migrationGap, type LegacyFolder, type Migration } 
 import { otlpDefinition } from '@ringwatch/otlp';
 import { Receivers } from '@ringwatch/receivers';
 import {
+  chooseConsulUrl,
   Clients,
   consulLoginOf,
   discoveryVariables,
@@ -40,6 +41,7 @@ import {
   formatHostPort,
   healthOf,
   HealthServer,
+  HTTP_PORTS,
   observeConsul,
   processNameOf,
   publishConfigCopy,
@@ -79,6 +81,7 @@ import { ReadPath } from './query/read-path.ts';
 import { Reporters } from './ingest/reporters.ts';
 import { startVersionReports, type ConfigSyncContact } from './report-versions.ts';
 import { commitSettings, SettingsHolder } from './settings.ts';
+import type { ConfigurationLocator } from './backup/backup.controller.ts';
 import { openBackup } from './backup/open-backup.ts';
 
 /** The readiness check that fails until the broker accepts reports. */
@@ -118,7 +121,8 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (legacyFolder !== undefined) await legacyFolder.begin();
   else if (restore !== undefined)
     await restoreSnapshot(restore, sizedConfig, certificates?.current.member.name);
-  const consul = observeConsul(metrics, consulLoginOf(config, certificates));
+  const consulUrl = chooseConsulUrl(config, HTTP_PORTS.broker);
+  const consul = observeConsul(metrics, consulLoginOf({ ...config, consulUrl }, certificates));
   const { reader, settings, configSync } = await followConfiguration(service, consul, certificates);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const onRefused = (fault: Fault): void => refuseToRun(logger, fault);
@@ -154,7 +158,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     availability,
     hasAliases,
     readPath,
-    health: new BrokerHealth(service, { opened, configSync, guardedClock: clockGuard.clock }),
+    health: new BrokerHealth(service, { opened, consulUrl, configSync, guardedClock: clockGuard.clock }),
   });
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;
@@ -169,7 +173,6 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const backup = await openBackup({ ...opening, config: sizedConfig }, opened);
   const clients = new Clients(service.access, new TrustedProxies(config.trustedProxies));
   const reporters = new Reporters(clients, certificates !== undefined);
-  const findConfigSync = async () => directory?.findConfigSync(formatHostPort, configSync.finder.lastKnown);
   const parts = {
     partitions,
     routing,
@@ -179,7 +182,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     ...backup,
     clients,
     reporters,
-    findConfigSync,
+    locateConfiguration: () => locateConfiguration(config, configSync, directory),
   };
   const shared = { process: service, ...parts, history, readPath, loads: openLoads(service, opened, others) };
   const { alerting, start: startEvaluation } = prepareEvaluation({
@@ -342,6 +345,20 @@ async function followConfiguration(
   const settings = new SettingsHolder(reader, config.redisUrl !== undefined);
   const configSync = startVersionReports(service, settings, consul, certificates);
   return { reader, settings, configSync };
+}
+
+async function locateConfiguration(
+  { consulUrl, redisUrl, configRedisUrl }: BrokerConfig,
+  { finder, describeUnconfigured }: ConfigSyncContact,
+  directory: ConsulDirectory | undefined,
+): ReturnType<ConfigurationLocator> {
+  const hasFlag = (consulUrl ?? redisUrl ?? configRedisUrl) !== undefined;
+  // config-sync may have started since the last lookup.
+  if (!hasFlag) await finder.find().catch(() => undefined);
+  // A backup must not fail for lack of a config-sync that is only a default.
+  if (!hasFlag && describeUnconfigured() !== undefined) return { hasConfiguration: false };
+  const configSync = await directory?.findConfigSync(formatHostPort, finder.lastKnown);
+  return { hasConfiguration: true, configSync };
 }
 
 /** Locks the data directory. A directory to migrate is verified first, so a rejection changes nothing. */

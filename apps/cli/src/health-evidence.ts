@@ -122,7 +122,7 @@ async function probe(name: string, server: BrokerApi, timeoutMs: number): Promis
 }
 
 /** Each line is `RULE: SUMMARY`. */
-function parseAlerts(lines: readonly string[], severity: Severity): FiringAlert[] {
+export function parseAlerts(lines: readonly string[], severity: Severity): FiringAlert[] {
   return lines.map((text) => ({ rule: text.split(':', 1)[0] ?? '', severity, text }));
 }
 

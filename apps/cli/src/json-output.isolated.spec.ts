@@ -187,7 +187,7 @@ afterEach(() => void vi.unstubAllEnvs());
 const NO_DOCUMENTS = { ageMs: 0, families: [], documents: [] };
 const RULE = { family: 'alert-rules', key: 'mine', version: '1-1', value: { expression: 'up' } };
 const EMPTY_LISTS =
-  'hosts missing unreadable changes limits errors warnings applied consumers drift held gone partitions';
+  'hosts missing unreadable changes limits errors warnings applied drift held gone partitions';
 
 /** One body with the fields of every response that the commands read. */
 function anyResponse({ pathname }: URL, address: string): object {
@@ -207,6 +207,7 @@ function anyResponse({ pathname }: URL, address: string): object {
     ...RULE,
     documents: pathname.endsWith('alert-rules') ? [RULE] : [],
     versions: [RULE],
+    consumers: [{ role: 'broker', name: 'a', state: 'current', lastSeenMs: 0, behind: [], rejected: [] }],
     results: [],
     processes: [],
     bytes: 0,

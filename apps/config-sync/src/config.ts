@@ -6,6 +6,7 @@ import {
   configFileFields,
   consulTokenFields,
   hostPortField,
+  HTTP_PORTS,
   parsedField,
   portField,
   selfReportFields,
@@ -17,7 +18,7 @@ import { z } from 'zod';
 /** The configuration of config-sync itself. */
 export const configSyncConfig = z.object({
   ...configFileFields(),
-  ...commonFields({ httpPort: 7201 }),
+  ...commonFields({ httpPort: HTTP_PORTS.configSync }),
   advertise: advertiseField('that this process registers in Consul'),
   grpcPort: portField(7202, 'gRPC port: documents'),
   dataDir: z
@@ -58,7 +59,7 @@ export const configSyncConfig = z.object({
   ...staleAccessFields(),
   brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
     description: 'gRPC addresses of the brokers, for self-reports, host:port',
-    defaultText: 'the brokers in Consul, if --consul-url is set',
+    defaultText: 'the brokers in Consul, or in the embedded store',
   }),
 });
 

@@ -1,5 +1,6 @@
 import { planBrokerDiscovery, SelfReportClient } from '@ringwatch/broker-client/internal';
-import { ServiceAddresses } from '@ringwatch/consul-client';
+import { ServiceAddresses, type EmbeddedConsul } from '@ringwatch/consul-client';
+import { ServiceRegistry } from '@ringwatch/consul-client/internal';
 import { systemClock } from '@ringwatch/kernel/system';
 import { startSelfReports, type ConsulLogin, type ServiceProcess } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
@@ -7,13 +8,14 @@ import { memberCredentials } from '@ringwatch/tls/grpc';
 import type { ConfigSyncConfig } from './config.ts';
 
 /**
- * Starts self-reports to the brokers of `--brokers`, or else to the brokers in Consul. Resolves when Consul
+ * Starts self-reports to the brokers of `--brokers`, or else to the registered brokers. Resolves when Consul
  * has responded, so startup should not wait for it.
  */
 export async function reportSelf(
   service: ServiceProcess<ConfigSyncConfig>,
   certificates: Certificates | undefined,
   consul: ConsulLogin | undefined,
+  embedded: EmbeddedConsul | undefined,
 ): Promise<void> {
   const { config, lifecycle, logger, readiness } = service;
   const given = config.brokers;
@@ -27,14 +29,21 @@ export async function reportSelf(
   });
   lifecycle.on('close', 'broker addresses', () => addresses.close());
   if (config.selfReportIntervalMs === 0) return;
-  if (given === undefined && consul === undefined)
-    return logger.info({}, 'self-reports are off, because neither --brokers nor --consul-url is set');
-  const client = new SelfReportClient(addresses.list, memberCredentials(certificates, config));
+  const registry = given === undefined && embedded !== undefined ? new ServiceRegistry(embedded) : undefined;
+  let registered: readonly string[] | undefined;
+  const listBrokers = (): readonly string[] => registered ?? addresses.list();
+  const client = new SelfReportClient(listBrokers, memberCredentials(certificates, config));
   lifecycle.on('close', 'self-reports', () => client.close());
   startSelfReports(service, {
     role: 'config-sync',
     certificateName: certificates?.current.member.name,
     clock: systemClock,
-    send: (batch, signal) => client.send(batch, signal),
+    send: async (batch, signal) => {
+      const services = await registry?.list(signal);
+      registered = services?.flatMap(({ meta }) =>
+        meta['broker'] === undefined ? [] : (meta['grpc'] ?? []),
+      );
+      return client.send(batch, signal);
+    },
   });
 }

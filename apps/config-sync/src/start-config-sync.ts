@@ -108,6 +108,6 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
     },
   });
   if (embedded !== undefined) await registerEmbedded(service, embedded, running);
-  void reportSelf(service, certificates, consul);
+  void reportSelf(service, certificates, consul, embedded);
   return running;
 }

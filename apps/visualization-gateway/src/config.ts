@@ -4,11 +4,12 @@ import {
   commonFields,
   configFileFields,
   consulTokenFields,
+  consulUrlField,
   hostPortField,
+  HTTP_PORTS,
   parsedField,
   selfReportFields,
   staleAccessFields,
-  urlsField,
 } from '@ringwatch/service';
 import { REPLAY_BYTES_MAX } from '@ringwatch/live';
 import { z } from 'zod';
@@ -24,7 +25,7 @@ const HTTP2_WINDOW_BYTES = 65_535;
 /** The gateway's configuration. Run-time settings are in the settings document instead. */
 export const gatewayConfig = z.object({
   ...configFileFields(),
-  ...commonFields({ httpPort: 7301 }),
+  ...commonFields({ httpPort: HTTP_PORTS.gateway }),
   advertise: advertiseField('that this process registers in Consul'),
   brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
     description: 'gRPC addresses of the brokers, host:port',
@@ -96,10 +97,7 @@ export const gatewayConfig = z.object({
   }),
   ...signInConfig.shape,
   ...alertsConfig.shape,
-  consulUrl: urlsField(
-    ['http', 'https'],
-    'URL of Consul, or of a config-sync with embedded Consul; if unset, default settings apply',
-  ),
+  consulUrl: consulUrlField(),
   ...consulTokenFields(),
   ...configurationConfig.shape,
   ...setupConfig.shape,

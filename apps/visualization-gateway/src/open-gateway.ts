@@ -22,8 +22,10 @@ import {
 } from '@ringwatch/query-frontend';
 import {
   BUILD,
+  chooseConsulUrl,
   Clients,
   consulLoginOf,
+  HTTP_PORTS,
   observeConsul,
   processNameOf,
   publishCacheUsage,
@@ -230,7 +232,8 @@ function httpOptions(
 async function linksOf(service: ServiceProcess<GatewayConfig>) {
   const { config } = service;
   const certificates = processCertificates(config.certificates, 'gateway', service, systemClock);
-  const consul = observeConsul(service.metrics, consulLoginOf(config, certificates));
+  const consulUrl = chooseConsulUrl(config, HTTP_PORTS.gateway);
+  const consul = observeConsul(service.metrics, consulLoginOf({ ...config, consulUrl }, certificates));
   const addresses = await ServiceAddresses.open({
     given: config.brokers,
     consul,

@@ -18,11 +18,11 @@ import {
 import { RestoreMode } from './restore-mode.ts';
 import { SettingsHolder } from '../settings.ts';
 
-/** Token of the {@link ConfigSyncFinder}. */
-export const CONFIG_SYNC_FINDER = Symbol('ConfigSyncFinder');
+/** Token of the {@link ConfigurationLocator}. */
+export const CONFIGURATION_LOCATOR = Symbol('ConfigurationLocator');
 
-/** Resolves with the likely `host:port` of config-sync; undefined when this broker has no Consul. */
-export type ConfigSyncFinder = () => Promise<string | undefined>;
+/** Resolves with whether this broker follows a configuration, and the likely `host:port` of config-sync. */
+export type ConfigurationLocator = () => Promise<Pick<BackupAnswer, 'hasConfiguration' | 'configSync'>>;
 
 /** The parts of a backup and a restore that the report APIs do not cover. */
 @Controller('api/v1/backup')
@@ -33,7 +33,7 @@ export class BackupController {
     @Inject(SettingsHolder) private readonly settings: SettingsHolder,
     @Inject(RestoreMode) private readonly restoreMode: RestoreMode,
     @Inject(PastBackup) private readonly pasts: Pick<PastBackup, 'isSupported'>,
-    @Inject(CONFIG_SYNC_FINDER) private readonly findConfigSync: ConfigSyncFinder,
+    @Inject(CONFIGURATION_LOCATOR) private readonly locateConfiguration: ConfigurationLocator,
   ) {}
 
   @Route({
@@ -44,8 +44,8 @@ export class BackupController {
     response: backupAnswer,
   })
   async describe(): Promise<BackupAnswer> {
-    const { isShared, retention, hasSource: hasConfiguration } = this.settings;
-    const configSync = await this.findConfigSync();
+    const { isShared, retention } = this.settings;
+    const { hasConfiguration, configSync } = await this.locateConfiguration();
     return {
       isShared,
       retention,

@@ -17,7 +17,7 @@ import { RetentionHistory } from '@ringwatch/query';
 import type { ServiceProcess } from '@ringwatch/service';
 import type { SettingsHolder } from '../settings.ts';
 import { BackupPeerController } from './backup-peer.controller.ts';
-import { BackupController, CONFIG_SYNC_FINDER, type ConfigSyncFinder } from './backup.controller.ts';
+import { BackupController, CONFIGURATION_LOCATOR, type ConfigurationLocator } from './backup.controller.ts';
 import { BlocksController } from './blocks.controller.ts';
 import { BucketsController } from './buckets.controller.ts';
 import { FormerStorageController } from './former-storage.controller.ts';
@@ -34,7 +34,7 @@ export interface BackupParts extends BackupServices {
   readonly control: ControlGroup;
   readonly leader: LeaderClient;
   readonly settings: SettingsHolder;
-  readonly findConfigSync: ConfigSyncFinder;
+  readonly locateConfiguration: ConfigurationLocator;
   readonly retention: RetentionHistory;
   readonly clock: Clock;
   readonly clockGuard: ClockGuard;
@@ -44,7 +44,7 @@ export interface BackupParts extends BackupServices {
 @Module({})
 export class BackupModule {
   static of(parts: BackupParts): DynamicModule {
-    const { process, snapshots, rollups, uploads, settings, findConfigSync, clock } = parts;
+    const { process, snapshots, rollups, uploads, settings, locateConfiguration, clock } = parts;
     const restoreMode = new RestoreMode(settings, clock, process.logger, parts.settleRestore);
     const silences = new SilenceBackup(parts.control, parts.leader, clock, parts.clockGuard.clock);
     process.lifecycle.on('close', 'restore mode', () => restoreMode.close());
@@ -75,7 +75,7 @@ export class BackupModule {
         { provide: BlockUploads, useValue: uploads },
         { provide: SilenceBackup, useValue: silences },
         { provide: RestoreMode, useValue: restoreMode },
-        { provide: CONFIG_SYNC_FINDER, useValue: findConfigSync },
+        { provide: CONFIGURATION_LOCATOR, useValue: locateConfiguration },
       ],
     };
   }

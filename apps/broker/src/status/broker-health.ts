@@ -19,6 +19,8 @@ interface HealthSources {
   readonly opened: Pick<OpenedPartitions, 'store' | 'shared' | 'finder' | 'partitions'> & {
     readonly storageMetrics: StorageMetrics;
   };
+  /** `--consul-url`, or its default. */
+  readonly consulUrl: string | undefined;
   readonly configSync: ConfigSyncContact;
   readonly guardedClock: GuardedClock;
 }
@@ -107,14 +109,16 @@ export class BrokerHealth {
 
   #listConfiguration(): Backend[] {
     const { config, metrics } = this.service;
-    const { consulUrl, redisUrl = '', configRedisUrl = redisUrl } = config;
+    const { redisUrl = '', configRedisUrl = redisUrl } = config;
+    const { consulUrl } = this.sources;
     const { finder, isUp } = this.sources.configSync;
     const address = finder.lastKnown[0]?.url;
     const backends: Backend[] = [];
     if (consulUrl !== undefined) {
       const source = withoutCredentials(consulUrl);
       // config-sync serves its embedded store on its own port. Its host may have several names.
-      const kind = address !== undefined && portOf(address) === portOf(source) ? 'embedded' : 'consul';
+      const isOwnPort = address !== undefined && portOf(address) === portOf(source);
+      const kind = isOwnPort || config.consulUrl === undefined ? 'embedded' : 'consul';
       backends.push({
         use: 'configuration',
         kind,

@@ -8,6 +8,7 @@ import {
   Failure,
   isFamily,
   parseId,
+  type BrokerApi,
   type ConfigSyncFlags,
   type WriteFlags,
 } from '@ringwatch/operator-client';
@@ -32,6 +33,7 @@ import { isFolder } from './document-folder.ts';
 import { readEffective } from './effective-document.ts';
 import { editFields, parseAssignments, parseRemovals } from './field-commands.ts';
 import { exportFolder, type ExportFlags } from './export-folder.ts';
+import { findUnconfigured } from './find-unconfigured.ts';
 import { merge, type MergeFlags } from './merge-command.ts';
 import { refill, type RefillFlags } from './refill-command.ts';
 import { waitForConsumers } from './wait-for-consumers.ts';
@@ -73,7 +75,7 @@ export function addConfigCommands(program: Command, context: CommandContext): vo
       const args = command.processedArgs.flat() as [string];
       if (/<family\/key>|<target>/.test(usage)) args[0] = await resolveRuleName(args[0], flags);
       const outcome = await handler(api, args, flags);
-      if (outcome) await finish(api, outcome, flags, print);
+      if (outcome) await finish(api, () => findBroker(command, context), outcome, flags, print);
     });
   };
   addDocumentCommands(add, context);
@@ -92,7 +94,15 @@ export function addConfigCommands(program: Command, context: CommandContext): vo
     .option('--force', 'switch to redis-first despite a recent mismatch');
 }
 
-function addDocumentCommands(add: AddCommand, { api: broker, print }: CommandContext): void {
+/** With only --config-sync, the brokers of a folder or of the default ports may be another system. */
+function findBroker(command: Command, context: CommandContext): BrokerApi | undefined {
+  const isGiven = (option: string): boolean =>
+    ['cli', 'env'].includes(command.getOptionValueSourceWithGlobals(option) ?? '');
+  return isGiven('broker') || !isGiven('configSync') ? context.api() : undefined;
+}
+
+function addDocumentCommands(add: AddCommand, context: CommandContext): void {
+  const { print } = context;
   const addWrite: AddCommand = (...declaration) =>
     withWriteOptions(add(...declaration))
       .option('--if-version <version>', 'fail unless the document has this version; 0-0 means absent')
@@ -103,11 +113,7 @@ function addDocumentCommands(add: AddCommand, { api: broker, print }: CommandCon
     async (api, [name], flags) => {
       const id = parseId(name);
       if (flags.effective !== true) return printDocument(await readStored(api, id), print);
-      // With only --config-sync, the brokers of a folder or of the default ports may be another system.
-      const isGiven = (option: string): boolean =>
-        ['cli', 'env'].includes(get.getOptionValueSourceWithGlobals(option) ?? '');
-      const isBrokerKnown = isGiven('broker') || !isGiven('configSync');
-      printDocument(await readEffective(api, id, isBrokerKnown ? broker() : undefined), print);
+      printDocument(await readEffective(api, id, findBroker(get, context)), print);
     },
   ).option('--effective', 'include the defaults of omitted fields, also if no document is stored');
   add('list [family]', 'list the documents of a family, or of all families except access', (api, args) =>
@@ -226,12 +232,23 @@ function parseTimeout(text: string): number {
 }
 
 /** Prints the outcome. As text it precedes the wait; `--json` prints one object at the end. */
-async function finish(api: ConfigApi, outcome: Outcome, flags: Flags, print: Print): Promise<void> {
+async function finish(
+  api: ConfigApi,
+  getBroker: () => BrokerApi | undefined,
+  outcome: Outcome,
+  flags: Flags,
+  print: Print,
+): Promise<void> {
   const { response, summary = outcome.lines } = outcome;
   const lines = (flags.diff ?? true) ? outcome.lines : summary;
   if (flags.wait !== true || flags.dryRun === true) return print(response, asLines(lines));
   if (flags.json !== true) print(response, asLines(lines));
-  const { consumers, lines: verdict, failure } = await waitForConsumers(api, flags.timeout, systemClock);
+  const broker = getBroker();
+  const sources = {
+    consumers: () => api.consumers(),
+    unconfigured: async () => (broker === undefined ? [] : findUnconfigured(broker)),
+  };
+  const { consumers, lines: verdict, failure } = await waitForConsumers(sources, flags.timeout, systemClock);
   print({ ...response, consumers }, asLines(verdict));
   if (failure !== undefined) throw failure;
 }

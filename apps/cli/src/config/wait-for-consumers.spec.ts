@@ -17,7 +17,7 @@ function consumer(name: string, state: Consumer['state']): Consumer {
 }
 
 /** Waits for at most 30 s on a clock that skips every sleep. */
-async function waitWith(consumersAt: (nowMs: number) => Consumer[]) {
+async function waitWith(consumersAt: (nowMs: number) => Consumer[], unconfigured: readonly string[] = []) {
   let nowMs = 0;
   const after: Clock['after'] = (delayMs, fire) => {
     nowMs += delayMs;
@@ -25,7 +25,8 @@ async function waitWith(consumersAt: (nowMs: number) => Consumer[]) {
     return () => undefined;
   };
   const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs, after };
-  return { ...(await waitForConsumers({ consumers: async () => consumersAt(nowMs) }, 30_000, clock)), nowMs };
+  const sources = { consumers: async () => consumersAt(nowMs), unconfigured: async () => unconfigured };
+  return { ...(await waitForConsumers(sources, 30_000, clock)), nowMs };
 }
 
 test('the wait outlasts an outage and an old rejection, and does not await silent consumers', async () => {
@@ -45,6 +46,25 @@ test.each([
   expect(failure?.message).toContain('not in force on b');
   expect(lines[0]).toContain(line);
   expect(nowMs).toBe(elapsedMs);
+});
+
+test.each([
+  ['no consumer', []],
+  ['only a silent broker', [consumer('a', 'silent')]],
+  ['only a gateway', [{ ...consumer('a', 'current'), role: 'gateway' as const }]],
+])('the wait fails with %s', async (_, consumers) => {
+  const { failure } = await waitWith(() => consumers);
+  expect(failure?.message).toContain('not in force: no broker reports to config-sync');
+});
+
+test('the wait outlasts the empty list of a restarted config-sync', async () => {
+  const result = await waitWith((nowMs) => (nowMs < 5_000 ? [] : [consumer('a', 'current')]));
+  expect(result).toMatchObject({ failure: undefined, nowMs: 5_000 });
+});
+
+test('an unconfigured process fails the wait, although all consumers are current', async () => {
+  const { failure } = await waitWith(() => [consumer('a', 'current')], ['broker-2: no setting reaches it']);
+  expect(failure?.message).toContain('not in force: broker-2: no setting reaches it');
 });
 
 test('the status shows drift, and escapes the text of consumers', () => {

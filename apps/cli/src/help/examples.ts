@@ -30,8 +30,12 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       'ringwatch agent --brokers 10.0.0.1:7102 --label rack=r7',
     ],
   ],
-  broker: [['Run a single broker', 'ringwatch broker --data-dir /var/lib/ringwatch/broker']],
-  gateway: [['Serve the page and the query API of a broker', 'ringwatch gateway --brokers 10.0.0.1:7102']],
+  broker: [
+    ['Run a single broker beside config-sync', 'ringwatch broker --data-dir /var/lib/ringwatch/broker'],
+  ],
+  gateway: [
+    ['Serve the page and the query API of a cluster', 'ringwatch gateway --consul-url http://10.0.0.9:7201'],
+  ],
   'config-sync': [
     ['Keep the configuration in Consul', 'ringwatch config-sync --consul-url http://127.0.0.1:8500'],
   ],

@@ -22,6 +22,7 @@ import {
   type Server,
 } from '../../../../tools/services/index.mjs';
 import { certificateFlags, certifyAll, uncertifyAll } from '../certified.ts';
+import { configure } from '../chaos/configuration.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { appMain, ROOT } from '../system.ts';
 
@@ -64,7 +65,8 @@ async function startSystem(redis: Server, count: number, ...flags: readonly stri
   const { brokers } = await BrokerCluster.start(count, newFolder(), brokerFlags);
   const addresses = brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
   const certified = await certificateFlags('gateway', 'g');
-  return { redis, brokers, gateway: await startApp('visualization-gateway', ...addresses, ...certified) };
+  const gatewayFlags = [...addresses, ...certified, '--config-redis-url', mainRedis.url];
+  return { redis, brokers, gateway: await startApp('visualization-gateway', ...gatewayFlags) };
 }
 
 async function get<T>(api: string, path: string): Promise<T | undefined> {
@@ -103,6 +105,8 @@ function metricsUsedBy(path: string): readonly string[] {
 let cluster: System;
 /** Has one broker and certificates, and loses its Redis and its Consul. */
 let single: System;
+/** The Redis of `cluster`, whose copy of the configuration both gateways read. */
+let mainRedis: Server;
 let consul: Server;
 let configSync: ChildApp;
 let agent: ChildApp;
@@ -116,14 +120,15 @@ beforeAll(async () => {
     const { status, stdout, stderr } = spawnSync(programs.paths.promtool, args, { input, encoding: 'utf8' });
     return { status, output: stdout + stderr };
   };
+  mainRedis = await started(startRedis());
   await certifyAll();
   consul = await started(startConsul());
   single = await startSystem(await started(startRedis()), 1, '--consul-url', consul.url);
   uncertifyAll();
-  const redis = await started(startRedis());
-  cluster = await startSystem(redis, 3);
+  cluster = await startSystem(mainRedis, 3);
   const brokers = cluster.brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
-  configSync = await startApp('config-sync', '--grpc-port', '0', '--redis-url', redis.url, ...brokers);
+  configSync = await startApp('config-sync', '--grpc-port', '0', '--redis-url', mainRedis.url, ...brokers);
+  await configure(configSync, 'brokers/settings', {});
   agent = await startApp('agent', '--host-id', 'web-1', ...brokers);
   const job = (job_name: string, { brokers, gateway }: System, ...others: readonly ChildApp[]): object => ({
     job_name,

@@ -59,7 +59,12 @@ async function storeInRedis(system: WatchedBroker) {
 }
 
 const startGateway = (system: WatchedBroker, ...flags: string[]) =>
-  system.startApp('visualization-gateway', `--brokers=${system.broker.grpc}`, ...flags);
+  system.startApp(
+    'visualization-gateway',
+    `--brokers=${system.broker.grpc}`,
+    ...system.consulFlags,
+    ...flags,
+  );
 
 const ROWS: readonly Row[] = [
   {
@@ -329,6 +334,7 @@ test(
   async ({ onTestFinished }) => {
     const system = new WatchedBroker();
     onTestFinished(() => system.close());
+    await system.configure('brokers/settings', {});
     await system.start();
     await expect
       .poll(() => system.cli('health', '--strict'), WAIT)

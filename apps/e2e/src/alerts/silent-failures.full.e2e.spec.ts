@@ -98,9 +98,9 @@ beforeAll(async () => {
   const rules = ['--evaluate-rules', '--rule-alerts-max', '2', '--webhook-url', url];
   broker = await startNamed('broker', 'only', '--grpc-port', port, '--partitions', '2', ...consul, ...rules);
   const access = ['--access', 'config', '--access-stale-max-ms', '30000', ...consul];
-  gateway = await startNamed('visualization-gateway', 'open', ...brokers);
+  gateway = await startNamed('visualization-gateway', 'open', ...brokers, ...consul);
   guarded = await startNamed('visualization-gateway', 'guarded', ...brokers, ...access);
-  spare = await startNamed('visualization-gateway', 'spare', ...brokers);
+  spare = await startNamed('visualization-gateway', 'spare', ...brokers, ...consul);
   demo = await startApp('agent', '--host-id', 'laptop', '--demo', '2', '--demo-history-ms', '0', ...brokers);
   await startApp('agent', '--host-id', 'web-1', '--scrape', `${url}/metrics`, ...brokers);
 });
@@ -174,7 +174,14 @@ describe('real faults', () => {
 
   test('a new gateway replaces the killed one', TEST, async () => {
     expect(await problems()).toContain('gateway/spare');
-    await startNamed('visualization-gateway', 'new', '--brokers', broker.grpc);
+    await startNamed(
+      'visualization-gateway',
+      'new',
+      '--brokers',
+      broker.grpc,
+      '--consul-url',
+      configSync.http,
+    );
     await expect.poll(problems, WAIT).not.toContain('RingwatchProcessDown');
   });
 });

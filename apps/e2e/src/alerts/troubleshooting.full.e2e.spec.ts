@@ -62,7 +62,9 @@ async function expectLine(broker: string, line: RegExp, ...flags: string[]): Pro
 }
 
 async function drillBrokers(system: WatchedBroker): Promise<void> {
-  const cluster = await BrokerCluster.start(3, mkdtempSync(join(tmpdir(), 'ringwatch-drill-')));
+  await system.configure('brokers/settings', {});
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-drill-'));
+  const cluster = await BrokerCluster.start(3, folder, system.consulFlags);
   const [witness, second, victim] = cluster.brokers as [ChildApp, ChildApp, ChildApp];
   const names = (line: RegExp): Promise<void> => expectLine(witness.http, line);
   const subject = `\\(${new URL(victim.http).host}\\)`;
@@ -130,7 +132,7 @@ async function startOnServers(system: WatchedBroker, ...brokerFlags: string[]) {
 
 async function drillConfiguration(system: WatchedBroker, names: Names): Promise<void> {
   const { redis, consul, sync } = await startOnServers(system);
-  const gateway = await system.startApp('visualization-gateway', `--brokers=${system.broker.grpc}`);
+  const gateway = await system.startApp('visualization-gateway', `--consul-url=${consul.url}`);
   for (const key of ['a', 'b', 'c', 'd'])
     await configure(sync, `routes/${key}`, { hosts: `${key}-*`, storageCluster: 'main' });
   await names(/^all is well/, `--gateway=${gateway.http}`);

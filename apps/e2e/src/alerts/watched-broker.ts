@@ -42,13 +42,17 @@ export class WatchedBroker {
   #grpcPort: number | undefined;
   readonly #cleanups: (() => unknown)[] = [];
 
+  /** The flag with which a process follows the config-sync of {@link configure}. */
+  get consulFlags(): string[] {
+    return this.#configSync === undefined ? [] : [`--consul-url=${this.#configSync.http}`];
+  }
+
   /** Starts the broker, or restarts it with other flags. */
   async start(...flags: readonly string[]): Promise<void> {
     if (this.#grpcPort !== undefined) await this.broker.stop();
     this.#grpcPort ??= await freePort();
-    const consul = this.#configSync === undefined ? [] : [`--consul-url=${this.#configSync.http}`];
     const own = [`--grpc-port=${this.#grpcPort}`, '--process-name=only', '--partitions=2'];
-    this.broker = await this.startApp('broker', ...own, ...consul, ...flags);
+    this.broker = await this.startApp('broker', ...own, ...this.consulFlags, ...flags);
   }
 
   async startApp(app: string, ...flags: readonly string[]): Promise<ChildApp> {

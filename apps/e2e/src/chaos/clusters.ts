@@ -227,11 +227,13 @@ async function leaveAsPlanned(leaving: ChildApp, staying: readonly ChildApp[]): 
   }
 }
 
-/** Resolves when the broker reports that it is fully ready. */
+/** Resolves when the broker is fully ready. Most trials run no config-sync, so it may be unconfigured. */
 export async function ready(broker: ChildApp): Promise<void> {
   const isReady = async (): Promise<boolean> => {
-    const answer = (await (await fetch(`${broker.http}/readyz`)).json()) as { readonly status: string };
-    return answer.status === 'ready';
+    const response = await fetch(`${broker.http}/readyz`);
+    const { checks } = (await response.json()) as { readonly checks: Record<string, { state: string }> };
+    const others = Object.entries(checks).filter(([name]) => name !== 'configuration');
+    return response.ok && others.every(([, { state }]) => state === 'ok');
   };
   while (!(await isReady())) await delay(100);
 }

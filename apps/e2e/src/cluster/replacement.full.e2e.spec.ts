@@ -1,9 +1,11 @@
 import { execFile } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { execPath } from 'node:process';
 import { promisify } from 'node:util';
 import { BrokerQueries, IngestStream, reportOf } from '@ringwatch/broker-client';
-import { stopAll, type ChildApp } from '@ringwatch/testing';
+import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, expect, test } from 'vitest';
 import { HOUR, hourlySteps, OLD_HOUR, storeOldRollup } from '../storage/rollup-fixture.ts';
 import { appMain } from '../system.ts';
@@ -45,7 +47,10 @@ async function reportCountOf({ grpc }: ChildApp, hostId: string, start: number):
 }
 
 test('three brokers are replaced by empty ones without a command, and keep their history', async () => {
-  const cluster = await BrokerCluster.start(3, undefined, FLAGS);
+  const data = mkdtempSync(join(tmpdir(), 'ringwatch-sync-'));
+  const args = ['--http-port=0', '--grpc-port=0', `--data-dir=${data}`];
+  const sync = await ChildApp.start({ main: appMain('config-sync'), args });
+  const cluster = await BrokerCluster.start(3, undefined, [...FLAGS, `--consul-url=${sync.http}`]);
   const broker = (index: number): ChildApp => cluster.brokers[index % 3] as ChildApp;
   const timestamp = Math.floor(Date.now() / 1_000) - 1;
   const hostIds = ['a', 'b', 'c', 'd', 'e', 'f'];

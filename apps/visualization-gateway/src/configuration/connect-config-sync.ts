@@ -1,6 +1,7 @@
 import type { ConfigReader } from '@ringwatch/config-store';
 import { ConfigSyncFinder, DashboardMirror, reportVersions } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
+import { describeUnconfigured, UNCONFIGURED } from '@ringwatch/health';
 import { systemClock } from '@ringwatch/kernel/system';
 import { processNameOf, type ConsulLogin, type ServiceProcess } from '@ringwatch/service';
 import { UnaryClients } from '@ringwatch/service/nest';
@@ -15,12 +16,16 @@ import { ConfigSyncApi } from './config-sync-api.ts';
  * @returns the clients that call config-sync for viewers.
  */
 export function connectConfigSync(
-  { config, lifecycle, logger }: ServiceProcess<GatewayConfig>,
+  { config, lifecycle, logger, readiness }: ServiceProcess<GatewayConfig>,
   reader: ConfigReader,
   consul: ConsulLogin | undefined,
   certificates: Certificates | undefined,
 ): { configSync: ConfigSyncApi; dashboards: DashboardClient; dashboardMirror: DashboardMirror } {
   const finder = new ConfigSyncFinder(consul, { dataDir: config.dataDir, logger });
+  readiness.watchProblem(UNCONFIGURED, () => {
+    const knowsConfigSync = config.configSyncGrpc !== undefined || finder.lastKnown.length > 0;
+    return describeUnconfigured({ consulUrl: consul?.url, reader, knowsConfigSync });
+  });
   const credentials = memberCredentials(certificates, config, ['config-sync']);
   const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
   const clients = new UnaryClients({ ...service, method: 'ReportVersions', credentials });

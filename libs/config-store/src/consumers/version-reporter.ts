@@ -59,7 +59,9 @@ export async function reportVersions(options: VersionReporterOptions): Promise<v
       } catch (error) {
         detail = toFault(error).detail;
       }
-      if (detail !== undefined) dueMs = Math.min(dueMs, clock.monotonicMs() + RETRY_MS);
+      // A config-sync that starts later must be found soon, or this process looks unconfigured.
+      if (detail !== undefined || addresses.length === 0)
+        dueMs = Math.min(dueMs, clock.monotonicMs() + RETRY_MS);
       if (detail !== undefined && !signal.aborted && clock.monotonicMs() - loggedMs >= LOG_INTERVAL_MS) {
         loggedMs = clock.monotonicMs();
         logger.info({ detail }, 'cannot report configuration versions to config-sync; retrying');

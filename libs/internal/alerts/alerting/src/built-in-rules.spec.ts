@@ -264,6 +264,7 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchOwnSeriesDropped', { ringwatch_self_reports_dropped_total: counter(0, 1 / 15) }],
   ['RingwatchOwnSeriesDropped', { ringwatch_alert_series_write_failures_total: counter(0, 1 / 15) }],
   ['RingwatchAgentsLockedOut', failingCheck('locked-out')],
+  ['RingwatchGatewayUnconfigured', failingCheck('gateway-unconfigured')],
   ['RingwatchConfigurationLost', failingCheck('consul-lost')],
   ['RingwatchConsulOmitted', { ...failingCheck('consul-omitted'), ringwatch_config_former_consul: flat(1) }],
 ];

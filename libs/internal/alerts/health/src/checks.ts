@@ -13,6 +13,11 @@ export const FAILING_METRIC = 'ringwatch_health_check_failing';
 /** The names of config-sync's readiness checks that have a row of their own. */
 export const READINESS = { lost: 'lost-documents', former: 'former-consul', unmerged: 'carry-over' } as const;
 
+/** The readiness check of a broker or a gateway that follows no configuration. */
+export const UNCONFIGURED = 'configuration';
+/** The ids of the checks that find such a process. */
+export const UNCONFIGURED_CHECKS: readonly string[] = ['broker-unconfigured', 'gateway-unconfigured'];
+
 export interface Check {
   readonly id: string;
   readonly severity: Severity;
@@ -40,6 +45,8 @@ export interface Check {
 }
 
 const SEE_HEALTH = '`ringwatch health` names the cause.';
+const UNCONFIGURED_REMEDY =
+  'Start config-sync, and set --consul-url (RINGWATCH_CONSUL_URL) to its Consul, or to config-sync itself.';
 const FORMER_HOSTS_REMEDY =
   "Joined machines trust that folder's secrets. Restore a backup with --server-files into a fresh folder, " +
   'join each machine again, or run `ringwatch hosts retire HOST` for each host that is gone.';
@@ -66,6 +73,25 @@ export const CHECKS: readonly Check[] = [
     // The launcher warns of closed listeners even if no machine has joined.
     findAtStart: () => [],
     alert: { name: 'RingwatchAgentsLockedOut', summary: 'The agents of the joined machines cannot connect' },
+  },
+  {
+    id: 'broker-unconfigured',
+    severity: 'problem',
+    title: 'broker without configuration',
+    advice: `No setting or rule reaches a broker. ${UNCONFIGURED_REMEDY}`,
+    find: ({ brokers }) => findUnready(brokers, (name) => name === UNCONFIGURED),
+    isTransient: true,
+  },
+  {
+    id: 'gateway-unconfigured',
+    severity: 'problem',
+    title: 'gateway without configuration',
+    advice: `The gateway has no settings or saved dashboards. ${UNCONFIGURED_REMEDY}`,
+    // Commands reach only the gateways that they are given, so the alert stands in for the others.
+    find: ({ gateways = [] }) =>
+      gateways.length === 0 ? undefined : findUnready(gateways, (name) => name === UNCONFIGURED),
+    isTransient: true,
+    alert: { name: 'RingwatchGatewayUnconfigured', summary: 'A gateway is connected to no configuration' },
   },
   {
     id: 'consul-lost',
@@ -122,7 +148,7 @@ export const CHECKS: readonly Check[] = [
     severity: 'problem',
     title: 'broker impaired',
     advice: `A readiness check of a broker is not ok. ${SEE_HEALTH}`,
-    find: ({ brokers }) => findUnready(brokers, (name) => name !== 'store'),
+    find: ({ brokers }) => findUnready(brokers, (name) => name !== 'store' && name !== UNCONFIGURED),
     isTransient: true,
   },
   {
@@ -194,7 +220,11 @@ export const CHECKS: readonly Check[] = [
     severity: 'warning',
     title: 'gateway impaired',
     advice: 'A readiness check of a gateway is not ok. Its /readyz names the cause.',
-    find: ({ gateways }) => gateways && [...findSilent(gateways), ...(findUnready(gateways) ?? [])],
+    find: ({ gateways }) =>
+      gateways && [
+        ...findSilent(gateways),
+        ...(findUnready(gateways, (name) => name !== UNCONFIGURED) ?? []),
+      ],
     isTransient: true,
   },
   {

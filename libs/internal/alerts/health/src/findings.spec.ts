@@ -9,6 +9,7 @@ const OK = { state: 'ok' };
 const DEGRADED = { state: 'degraded', detail: 'why' };
 const REDIS = { use: 'history', kind: 'redis', address: 'redis://r:1' } as const;
 const LOCKED_OUT: FiringAlert = { rule: 'RingwatchAgentsLockedOut', severity: 'problem', text: 'the alert' };
+const UNCONFIGURED: FiringAlert = { ...LOCKED_OUT, rule: 'RingwatchGatewayUnconfigured' };
 
 const broker = (fields: object): Evidence => ({ brokers: [{ name: 'b1', ...fields }] });
 const down = (backend: Backend): Evidence => broker({ status: { backends: [{ ...backend, isUp: false }] } });
@@ -18,6 +19,9 @@ const cluster = { id: 'c', members: [], partitions: [], voters: ['a'], movesPaus
 const FAULTS: readonly (readonly [check: string, severity: string, Evidence])[] = [
   ['cluster', 'problem', { cluster }],
   ['locked-out', 'problem', broker({ status: { lockedOut: { hosts: 2, flags: '--listen a' } } })],
+  ['broker-unconfigured', 'problem', broker({ checks: { configuration: DEGRADED } })],
+  ['gateway-unconfigured', 'problem', { gateways: [{ name: 'g', checks: { configuration: DEGRADED } }] }],
+  ['gateway-unconfigured', 'problem', { gateways: [], alerts: [UNCONFIGURED] }],
   ['consul-lost', 'problem', sync({ consul: OK, 'lost-documents': DEGRADED })],
   ['consul', 'problem', down({ use: 'configuration', kind: 'consul' })],
   ['redis', 'warning', down(REDIS)],

@@ -45,6 +45,7 @@ export { publishCacheUsage } from './cache-metrics.ts';
 export { externalOf, notificationConfig, publishNotifier } from './notifications.ts';
 export { selfReportFields } from './self-reports/self-report-fields.ts';
 export { staleAccessFields } from './config/stale-access-fields.ts';
+export { chooseConsulUrl, consulUrlField, HTTP_PORTS } from './config/consul-url.ts';
 export { configSyncFields } from './config/config-sync-fields.ts';
 export { formerListenFields, parseFormerListen } from './config/former-listen-fields.ts';
 export { processNameOf, startSelfReports } from './self-reports/self-reporter.ts';

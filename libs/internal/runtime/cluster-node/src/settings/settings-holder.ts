@@ -188,11 +188,6 @@ export class SettingsHolder {
     return this.#retentionRules;
   }
 
-  /** True when settings come from Consul, config-sync or a Redis copy. */
-  get hasSource(): boolean {
-    return this.reader.sources.length > 0;
-  }
-
   /** The settings and route documents in force, as `family/key`. */
   get documents(): string[] {
     const families = ['brokers', 'routes'] as const;
