@@ -3,8 +3,8 @@
  * selects its treatment:
  *
  *     sh             runs in bash and must succeed; variables carry over to later blocks
- *     sh server      starts a ringwatch process, which runs until the end of the page
- *     sh skip        is not run
+ *     sh server      starts one ringwatch process per command, which runs until the end of the page
+ *     sh skip        is not run, nor is `sh install`
  *     js file=NAME   is written to the file NAME
  *     json output    must be a subset of the last line, or indented object, that the preceding block prints
  */
@@ -34,45 +34,53 @@ interface Server {
 
 /** @returns the number of `json output` blocks that were checked. */
 export async function runPage(page: string, { localise, env }: PageOptions): Promise<number> {
-  const shell = new Shell(env);
+  await using shell = new Shell(env);
   const markdown = localise(readFileSync(join(ROOT, 'docs', page), 'utf8'), shell.directory);
-  const blocks = Array.from(markdown.matchAll(/^```(.*)\n([^]*?)^```$/gm), ([, info = '', code = '']) => ({
-    info,
-    code,
-  }));
+  return await runExamples(shell, markdown);
+}
+
+export function listBlocks(markdown: string): { readonly info: string; readonly code: string }[] {
+  const matches = markdown.matchAll(/^```(.*)\n([^]*?)^```$/gm);
+  return Array.from(matches, ([, info = '', code = '']) => ({ info, code }));
+}
+
+/** As {@link runPage}, but the servers run until the shell is disposed of. */
+export async function runExamples(shell: Shell, markdown: string): Promise<number> {
+  const blocks = listBlocks(markdown);
   let checked = 0;
-  try {
-    for (const [i, { info, code }] of blocks.entries()) {
-      const file = / file=(\S+)/.exec(info)?.[1];
-      if (file !== undefined) writeFileSync(join(shell.directory, file), code);
-      if (info === 'sh server') shell.startServer(code);
-      if (info !== 'sh') continue;
-      const expected = blocks[i + 1]?.info === 'json output' ? blocks[i + 1]?.code : undefined;
-      const attempt = async (): Promise<void> => {
-        const lines = (await shell.run(code)).trim().split('\n');
-        const last = lines.slice(lines.at(-1) === '}' ? lines.lastIndexOf('{') : -1).join('\n');
-        if (expected !== undefined) expect(JSON.parse(last)).toMatchObject(JSON.parse(expected));
-      };
-      await shell.serversListening();
-      await (READ_ONLY.test(code) ? vi.waitFor(attempt, WAIT) : attempt());
-      if (expected !== undefined) checked++;
-    }
-  } finally {
-    await shell.stopServers();
+  for (const [i, { info, code }] of blocks.entries()) {
+    const file = / file=(\S+)/.exec(info)?.[1];
+    if (file !== undefined) writeFileSync(join(shell.directory, file), code);
+    if (info === 'sh server') for (const command of splitCommands(code)) shell.startServer(command);
+    if (info !== 'sh') continue;
+    const expected = blocks[i + 1]?.info === 'json output' ? blocks[i + 1]?.code : undefined;
+    const attempt = async (): Promise<void> => {
+      const lines = (await shell.run(code)).trim().split('\n');
+      const last = lines.slice(lines.at(-1) === '}' ? lines.lastIndexOf('{') : -1).join('\n');
+      if (expected !== undefined) expect(JSON.parse(last)).toMatchObject(JSON.parse(expected));
+    };
+    await shell.serversListening();
+    await (READ_ONLY.test(code) ? vi.waitFor(attempt, WAIT) : attempt());
+    if (expected !== undefined) checked++;
   }
   return checked;
 }
 
-/** A reader's terminal: `npx` runs this checkout's programs, and `curl` fails on an HTTP error. */
-class Shell {
+export function splitCommands(code: string): string[] {
+  return code.trim().split(/(?<!\\)\n/);
+}
+
+/** A reader's terminal, in which `curl` fails on an HTTP error. */
+export class Shell {
   readonly directory = mkdtempSync(join(tmpdir(), 'ringwatch-manual-'));
   readonly #options: { readonly cwd: string; readonly env: NodeJS.ProcessEnv };
   readonly #servers: Server[] = [];
 
-  constructor(env: PageOptions['env']) {
+  /** @param programs the folder of the programs that `npx` runs. */
+  constructor(env: PageOptions['env'], programs = join(ROOT, 'node_modules/.bin')) {
     const bin = join(this.directory, '.bin');
     mkdirSync(bin);
-    writeFileSync(join(bin, 'npx'), `#!/bin/sh\nexec "${ROOT}/node_modules/.bin/$@"\n`, { mode: 0o755 });
+    writeFileSync(join(bin, 'npx'), `#!/bin/sh\nexec "${programs}/$@"\n`, { mode: 0o755 });
     writeFileSync(join(this.directory, '.variables'), '');
     const PATH = `${bin}:${process.env['PATH']}`;
     this.#options = { cwd: this.directory, env: { ...process.env, ...env, PATH } };
@@ -109,7 +117,7 @@ class Shell {
       await vi.waitFor(() => expect(output.join('')).toContain('"msg":"listening"'), WAIT);
   }
 
-  async stopServers(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     for (const { child } of this.#servers.toReversed()) {
       if (child.exitCode !== null || child.signalCode !== null) continue;
       const closed = once(child, 'close');
