@@ -9,6 +9,8 @@
 import { execFileSync } from 'node:child_process';
 import {
   copyFileSync,
+  cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -21,6 +23,7 @@ import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { addCommonJsBuild } from './commonjs-build.ts';
 import { APPS } from './launch/bundles.mjs';
+import { toPackedReadme } from './packed-readme.ts';
 import { listLibraries } from './services/projects.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -36,9 +39,7 @@ for (const folder of listLibraries(root).map((path) => join(root, path))) {
 const publicLibraries = [...manifests.keys()].filter((name) => manifests.get(name).private !== true);
 const packedLibraries = new Set(publicLibraries.flatMap((name) => [...listRequiredPackages(name)]));
 // The CLI's package is the root package, `ringwatch`, which also contains the other apps.
-const apps = APPS.filter((app) => app !== 'single').map((app) =>
-  app === 'cli' ? root : join(root, 'apps', app, 'bundle'),
-);
+const apps = APPS.filter((app) => app !== 'single' && app !== 'cli');
 
 mkdirSync(destination, { recursive: true });
 const tarballs = new Map();
@@ -46,7 +47,8 @@ const staging = mkdtempSync(join(tmpdir(), 'ringwatch-package-'));
 try {
   const libraries = Array.from(packedLibraries, (name) => folders.get(name));
   const unpacked = pack(libraries, staging).map(unpackLibrary);
-  for (const { name, filename, size } of pack([...apps, ...unpacked], destination)) {
+  const sources = [root, ...apps.map(stageApp), ...unpacked];
+  for (const { name, filename, size } of pack(sources, destination)) {
     tarballs.set(name, filename);
     console.log(`${(size / 1e6).toFixed(1).padStart(5)} MB  ${relative('.', join(destination, filename))}`);
   }
@@ -73,7 +75,24 @@ function unpackLibrary({ name, filename }) {
   const folder = join(staging, basename(name));
   mkdirSync(folder);
   execFileSync('tar', ['-xzf', join(staging, filename), '-C', folder, '--strip-components=1']);
+  writeReadme(folders.get(name), folder);
   return folder;
+}
+
+/** Returns a copy of an app's bundle with its README. In the bundle, a README would cause rebuilds. */
+function stageApp(app) {
+  const project = join(root, 'apps', app);
+  const folder = join(staging, 'apps', app);
+  const filter = (path) => basename(path) !== 'node_modules';
+  cpSync(join(project, 'bundle'), folder, { recursive: true, filter });
+  writeReadme(project, folder);
+  return folder;
+}
+
+function writeReadme(project, folder) {
+  const readme = readFileSync(join(project, 'README.md'), 'utf8');
+  const isPacked = (path) => existsSync(join(folder, path));
+  writeFileSync(join(folder, 'README.md'), toPackedReadme(readme, relative(root, project), isPacked));
 }
 
 /**

@@ -1,4 +1,4 @@
-import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -52,6 +52,20 @@ describe('the ringwatch package', () => {
     });
     expect(targets).not.toEqual([]);
     expect(targets.filter((target) => !existsSync(target))).toEqual([]);
+  });
+
+  test('contains the Helm chart', () => {
+    const listChart = (root: string): string[] => globSync('docker/chart/**', { cwd: root }).toSorted();
+    expect(listChart(ROOT)).toContain('docker/chart/Chart.yaml');
+    expect(listChart(join(user.path, 'node_modules/ringwatch'))).toEqual(listChart(ROOT));
+  });
+
+  test('has a compressed source map of each program, and 8 MB of maps at most', () => {
+    const apps = join(user.path, 'node_modules/ringwatch/apps');
+    const maps = globSync(join(apps, '**/*.map{,.gz}'));
+    for (const program of globSync(join(apps, '*/bundle/app.js')))
+      expect(maps).toContain(`${program}.map.gz`);
+    expect(maps.reduce((bytes, map) => bytes + statSync(map).size, 0)).toBeLessThan(8_000_000);
   });
 
   test('installs no build tool', () => {
