@@ -16,7 +16,7 @@ x-app: &app
 
 services:
   redis:
-    image: redis:7.2-bookworm
+    image: redis:8
     # Eviction would lose history, so a full Redis rejects writes instead.
     command: [redis-server, --appendonly, 'yes', --maxmemory-policy, noeviction]
     restart: unless-stopped

@@ -25,7 +25,7 @@ default all. With --affected, only projects that differ from the commit BASE, an
 tested. --subject selects a project or a folder of apps/e2e/src, and may be repeated. --resume omits what
 has passed since the last run without it. --shard selects one of N parts of the phase e2e.
 
-npm run test:full adds the slow specs, and the phases benches, mutants, reference and chaos.`;
+npm run test:full adds the slow specs, and the phases benches, servers, mutants, reference and chaos.`;
 const EXIT_USAGE = 64;
 const LINE_CHARS_MAX = 150;
 const WHOLE_STEP = 'step';

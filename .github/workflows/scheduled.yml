@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        phases: [static unit contracts simulation benches, e2e, mutants, reference, chaos]
+        phases: [static unit contracts simulation benches, e2e, servers, mutants, reference, chaos]
     container:
       image: node:26-bookworm
       # Tests mount small disks and create network namespaces.
@@ -71,7 +71,7 @@ jobs:
       # The checkout belongs to another user than the container's.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Run the Redis contract suites and the whole system on other versions, and with disabled commands
-        run: node tools/run.mjs nx run tools:redis-versions
+        run: node tools/run.mjs nx run tools:redis-versions -- redis-6.2 managed
 
   consul-versions:
     runs-on: ubuntu-24.04

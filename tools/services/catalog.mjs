@@ -32,6 +32,12 @@ export const CATALOG = {
     debian: { host: ['redis-server', 'redis-tools'] },
     remedy: 'install Redis 7 or later',
   },
+  // The launcher's services prefer it to Debian's older release.
+  'redis-current': {
+    commands: { 'redis-server': 'bin/redis-server', 'redis-cli': 'bin/redis-cli' },
+    conda: { name: 'redis-server', version: '8.8.0' },
+    remedy: 'install micromamba, or install Redis 8',
+  },
   'redis-6.0': {
     commands: { 'redis-server-6.0': 'usr/bin/redis-server' },
     debian: {

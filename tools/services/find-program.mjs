@@ -57,6 +57,8 @@ function findOnPath({ commands, aliases = [], majorMin }) {
 async function useCache(name, entry) {
   if ((entry.debian ?? entry.conda) === undefined) throw new Error('not on PATH');
   if (findCached(name, entry) === undefined) {
+    if (entry.conda !== undefined && findOnPath({ commands: { micromamba: '' } }) === undefined)
+      throw new Error('micromamba is not on PATH');
     console.error(`ringwatch: downloading ${name} (once) …`);
     await addToCache(name, entry);
   }

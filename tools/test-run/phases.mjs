@@ -21,6 +21,7 @@ const BENCHES = [
   'peer-transport 50 1',
   'raft-core 20000',
 ];
+const CURRENT_SERVERS = ['node', 'tools/redis-versions.mjs', 'redis', 'valkey'];
 
 /** It runs first, whichever phases are selected. */
 export const BUILD = commandPhase('build', ['node', 'tools/build.mjs']);
@@ -35,6 +36,7 @@ export function planStages({ nxScope, folders, e2eFolders, subjects, shard }, is
   const mutants = folders.length === 0 ? [] : [nx('mutants', 'soak-mutants')];
   const fullOnly = [
     commandPhase('benches', ...(subjects === undefined ? benches : [])),
+    commandPhase('servers', ...(subjects === undefined ? [CURRENT_SERVERS] : [])),
     commandPhase('mutants', ...mutants),
     trialPhase('reference', subjects),
     trialPhase('chaos', subjects),

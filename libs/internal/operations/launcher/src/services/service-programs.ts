@@ -52,7 +52,8 @@ async function findService(service: Service, bundle: URL, searchPath: string): P
   const tool = new URL('../../../tools/services/find-program.mjs', bundle);
   if (!existsSync(tool)) return { reason: `${commands[0]} is not on PATH. ${remedy}` };
   const { findProgram } = (await import(tool.href)) as { findProgram: (name: string) => Promise<Lookup> };
-  const download = await findProgram(service);
+  const current = service === 'redis' ? await findProgram('redis-current') : undefined;
+  const download = current?.path === undefined ? await findProgram(service) : current;
   if (download.path === undefined) return { reason: `${download.reason}.\n    ${remedy}` };
   return { path: download.path, downloadFolder: dirname(download.path) };
 }
