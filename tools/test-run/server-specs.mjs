@@ -15,6 +15,7 @@ export const SYSTEM_SPECS = [
   ...MANAGED_SPECS,
   'apps/e2e/src/install/with-services.e2e.spec.ts',
   'apps/e2e/src/access/backend-acls.e2e.spec.ts',
+  'apps/e2e/src/storage/redis-blocks.e2e.spec.ts',
 ];
 
 /** Returns the libraries' contract specs whose text matches. */

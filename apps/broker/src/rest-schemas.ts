@@ -175,7 +175,7 @@ export const statusAnswer = z
       description: 'The history retention, or the estimated part of it that fits the embedded store',
     }),
     capacity: z
-      .array(z.object({ limit: z.enum(CAPACITY_LIMITS), used: z.number() }))
+      .array(z.object({ limit: z.enum(CAPACITY_LIMITS), used: z.number(), daysLeft: z.number().optional() }))
       .optional()
       .meta({
         description: 'The estimated part of each limit that the current load needs, the largest first',
@@ -183,6 +183,9 @@ export const statusAnswer = z
     dataDir: z.string().optional().meta({ description: "The absolute path of the broker's data directory" }),
     hostRetentionWarning: z.string().optional().meta({
       description: 'Present if --host-retention-ms is shorter than the history retention',
+    }),
+    redisWarnings: z.array(z.string()).optional().meta({
+      description: 'The faults of persistence, eviction and memory in the storage clusters',
     }),
     keySpaceWarning: z.string().optional().meta({
       description: 'Present while a Redis database of this cluster belongs to another system',

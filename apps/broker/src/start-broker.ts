@@ -158,7 +158,13 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     availability,
     hasAliases,
     readPath,
-    health: new BrokerHealth(service, { opened, consulUrl, configSync, guardedClock: clockGuard.clock }),
+    health: new BrokerHealth(service, {
+      opened,
+      consulUrl,
+      settings,
+      configSync,
+      guardedClock: clockGuard.clock,
+    }),
   });
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;

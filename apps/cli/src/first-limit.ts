@@ -1,5 +1,5 @@
 /** The limit that a cluster reaches first when its load grows. */
-import { asLines, type Status } from '@ringwatch/operator-client';
+import { asLines, plural, type Status } from '@ringwatch/operator-client';
 
 type LimitUse = NonNullable<Status['capacity']>[number];
 
@@ -14,6 +14,7 @@ const LIMITS: Readonly<Record<LimitUse['limit'], string>> = {
   head: "the memory for recent samples (the broker's memory, or --query-head-bytes)",
   series: 'the series budget (--memory-bytes)',
   cpu: "the main thread's core",
+  redis: 'the memory of the Redis (maxmemory, or its machine)',
 };
 
 /** Unreachable brokers do not count. */
@@ -28,9 +29,10 @@ export function findFirstLimit(
 
 export function formatFirstLimit(first: FirstLimit | undefined): string {
   if (first === undefined) return '';
-  const { limit, broker, used } = first;
+  const { limit, broker, used, daysLeft } = first;
   const percent = used < 0.01 ? 'under 1' : Math.round(100 * used);
   // A newer broker may know further limits.
   const name = Object.hasOwn(LIMITS, limit) ? LIMITS[limit] : limit;
-  return asLines([`first limit: ${name} of ${broker}; this load needs ${percent}% of it`]);
+  const end = daysLeft === undefined ? '' : `, and fills it in about ${plural(Math.ceil(daysLeft), 'day')}`;
+  return asLines([`first limit: ${name} of ${broker}; this load needs ${percent}% of it${end}`]);
 }

@@ -10,20 +10,10 @@ import {
   type KeyProfile,
   type KeyRef,
 } from '@ringwatch/redis-keyspace';
-import { DAY_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { toFault } from '@ringwatch/kernel';
 import { table } from './cluster-view.ts';
 
 const PROFILES: readonly KeyProfile[] = ['bare', 'tagged', 'tagged-day'];
-/** Approximate Redis memory for a raw report with its index entry, and for each of its metrics. */
-const REPORT_BYTES = 440;
-const METRIC_BYTES = 26;
-/** Approximate bytes per sample in the packed tier. */
-const PACKED_BYTES = 1.3;
-/** Approximate bytes of a series' hourly rollups per day. */
-const ROLLUP_DAY_BYTES = 150;
-const ROLLUP_DAYS = ROLLUP_RETENTION_MS / DAY_MS;
-const DAY_SECONDS = 86_400;
 const MIB = 1024 * 1024;
 
 /** Describes a key. Returns undefined if it is not a ringwatch key under any profile. */
@@ -87,34 +77,4 @@ export function findingsText({ found, examples, mended }: RedisAudit): string {
   const shown = examples.map(({ kind, key }) => `  ${kind}: ${key}`);
   const repaired = mended > 0 ? [`repaired ${mended} index ${mended === 1 ? 'entry' : 'entries'}`] : [];
   return lines.length === 0 ? 'all is well\n' : `${[...lines, ...shown, ...repaired].join('\n')}\n`;
-}
-
-interface Needs {
-  readonly rawReports: number;
-  readonly rawBytes: number;
-  readonly packedBytes: number;
-  readonly rollupBytes: number;
-}
-
-/** Estimates the Redis memory for a workload. */
-export function estimateNeeds(hosts: number, metrics: number, everySeconds: number, days: number): Needs {
-  const reports = (hosts * DEFAULT_RETENTION.rawMs) / 1_000 / everySeconds;
-  const bytes = (reports + hosts) * (REPORT_BYTES + METRIC_BYTES * metrics);
-  const values = (hosts * metrics * days * DAY_SECONDS) / everySeconds;
-  return {
-    rawReports: Math.round(reports),
-    rawBytes: Math.ceil(bytes),
-    packedBytes: Math.ceil(values * PACKED_BYTES),
-    rollupBytes: Math.ceil(hosts * metrics * ROLLUP_DAYS * ROLLUP_DAY_BYTES),
-  };
-}
-
-export function needsText({ rawReports, rawBytes, packedBytes, rollupBytes }: Needs, days: number): string {
-  const recent = plural(rawReports, 'report');
-  const lines = [
-    `about ${Math.ceil(rawBytes / MIB)} MiB in Redis for ${recent} of the last 15 minutes`,
-    `about ${Math.ceil(packedBytes / MIB)} MiB for ${plural(days, 'day')} of packed history`,
-    `about ${Math.ceil(rollupBytes / MIB)} MiB for ${ROLLUP_DAYS} days of hourly rollups`,
-  ];
-  return `${lines.join('\n')}\n`;
 }

@@ -8,10 +8,12 @@ test('store plan includes the rollups, whose size does not depend on the interva
   const plan = async (seconds: string) =>
     JSON.parse((await ringwatch('store', 'plan', '2000', '50', seconds, '--json')).stdout);
   const [often, seldom] = [await plan('10'), await plan('60')];
-  expect(often.packedBytes).toBe(6 * seldom.packedBytes);
-  expect([often.rollupBytes, seldom.rollupBytes]).toEqual([6e9, 6e9]);
+  expect(often.rawBytes).toBe(6 * seldom.rawBytes);
+  expect(often.packedBytes).toBeGreaterThan(seldom.packedBytes);
+  expect([often.rollupBytes, seldom.rollupBytes]).toEqual([5.24e9, 5.24e9]);
+  expect(often.totalBytes).toBe(often.rawBytes + often.packedBytes + often.rollupBytes);
   const { stdout } = await ringwatch('store', 'plan', '2000', '50', '10');
-  expect(stdout).toContain('about 5723 MiB for 400 days of hourly rollups');
+  expect(stdout).toContain('Redis: about 30.4 GiB in all');
 });
 
 test('store plan sizes the machine, and advises no flag', async () => {
@@ -37,7 +39,7 @@ test('store plan --days changes only the sizes of the history', async () => {
   expect(longer).toMatchObject({ packedBytes: 2 * usual.packedBytes, rollupBytes: usual.rollupBytes });
   expect(longer.broker.memoryBytes).toBe(usual.broker.memoryBytes);
   expect(longer.broker.diskBytes - usual.broker.diskBytes).toBe(70 * 2 ** 30);
-  expect((await plan('--days', '30')).stdout).toContain('for 30 days of packed history');
+  expect((await plan('--days', '30')).stdout).toContain('133.7 GiB of history');
   for (const days of ['30d', '0', '366'])
     expect((await plan('--days', days)).error?.message).toContain(`--days ${days} is invalid`);
 });

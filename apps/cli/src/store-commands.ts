@@ -7,6 +7,8 @@ import {
   logProgress,
   plural,
   estimateBroker,
+  estimateRedis,
+  formatRedisNeeds,
   formatBrokerNeeds,
   overloadWarning,
 } from '@ringwatch/operator-client';
@@ -182,12 +184,13 @@ function addMoveAndPlanCommands(store: Command, context: CommandContext): void {
       }).catch((error: unknown) => {
         throw error instanceof Failure ? error : new Failure(toFault(error).detail);
       });
-      const { hosts, reports, staying, passedOver } = moved;
+      const { hosts, reports, blocks, staying, passedOver } = moved;
       const stay =
         staying.length === 0
           ? ''
           : `, ${staying.length} not moved because the destination refused some of their reports`;
-      const counts = `${plural(hosts, 'host')} moved with ${plural(reports, 'report')}`;
+      const sealed = blocks === 0 ? '' : ` and ${plural(blocks, 'history block')}`;
+      const counts = `${plural(hosts, 'host')} moved with ${plural(reports, 'report')}${sealed}`;
       print(moved, `${counts}, ${passedOver} routed elsewhere${stay}\n`);
       if (staying.length > 0) process.exitCode = EXIT.failed;
     });
@@ -197,27 +200,24 @@ function addMoveAndPlanCommands(store: Command, context: CommandContext): void {
     .description("estimate Redis memory and a broker's needs from the hosts, metrics per host and interval")
     .option('--imported', 'the series come from scraping, remote_write or OTLP instead of agents')
     .option('--days <days>', 'the retention of the history', String(DEFAULT_HISTORY_DAYS))
-    .option('--rollup-days <days>', 'the retention of the hourly rollups on disk', String(ROLLUP_DAYS_MAX))
-    .action(async (first: string, second: string, third: string, flags: PlanFlags) => {
+    .option('--rollup-days <days>', 'the retention of the hourly rollups', String(ROLLUP_DAYS_MAX))
+    .action((first: string, second: string, third: string, flags: PlanFlags) => {
       const [hosts = 0, metrics = 0, seconds = 0] = [first, second, third].map(Number);
       if (!(hosts > 0 && metrics > 0 && seconds > 0))
         throw new Failure('hosts, metrics and seconds must be positive numbers', EXIT.usage);
       const historyDays = parseDays('--days', flags.days, HISTORY_DAYS_MAX);
       const rollupDays = parseDays('--rollup-days', flags.rollupDays, ROLLUP_DAYS_MAX);
-      const { estimateNeeds, needsText } = await import('./redis-commands.ts');
       const kind = flags.imported === true ? 'imported' : 'reports';
-      const inRedis = estimateNeeds(hosts, metrics, seconds, historyDays);
-      // Imported series have no raw tier.
-      const needs = kind === 'imported' ? { ...inRedis, rawReports: 0, rawBytes: 0 } : inRedis;
-      const broker = estimateBroker({
+      const fleet = {
         kind,
         hosts,
         seriesPerHost: metrics,
         everySeconds: seconds,
         historyDays,
         rollupDays,
-      });
-      print({ ...needs, broker }, needsText(needs, historyDays) + formatBrokerNeeds(broker));
+      } as const;
+      const [redis, broker] = [estimateRedis(fleet), estimateBroker(fleet)];
+      print({ ...redis, broker }, formatRedisNeeds(redis) + formatBrokerNeeds(broker));
       const warning = overloadWarning(broker);
       if (warning !== undefined && process.stderr.isTTY) process.stderr.write(`${warning}\n`);
     });

@@ -3,7 +3,7 @@
  * can be interrupted at any point, and resumes when it is run again.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { listUnmovedHosts } from '@ringwatch/backup';
+import { listUnmovedHosts, moveBlocks } from '@ringwatch/backup';
 import { compileGlob } from '@ringwatch/kernel';
 import {
   compareDestination,
@@ -41,6 +41,7 @@ export interface MoveOptions {
 export interface Moved {
   readonly hosts: number;
   readonly reports: number;
+  readonly blocks: number;
   /** Hosts that were not moved, because the destination refused some of their reports. */
   readonly staying: readonly string[];
   /** Hosts whose route does not name the destination. */
@@ -118,13 +119,15 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
       await deletions.flush();
     };
     await moveAll(hostIds);
-    const remaining = (await listRemaining(options)).filter(isSelected);
-    await moveAll(remaining.filter((hostId) => outcomes.get(hostId) !== 'staying'));
+    // A host stays if the brokers seal one of its windows before the copy is read back, so it is tried again.
+    const staying = [...outcomes.keys()].filter((hostId) => outcomes.get(hostId) === 'staying');
+    await moveAll([...new Set([...(await listRemaining(options)).filter(isSelected), ...staying])]);
     const hostsWith = (outcome: Outcome): string[] =>
       [...outcomes.keys()].filter((hostId) => outcomes.get(hostId) === outcome);
     const moved = {
       hosts: hostsWith('moved').length,
       reports: copiedReports,
+      blocks: await moveBlocks(broker, cluster, options.hosts),
       staying: hostsWith('staying'),
       passedOver: hostsWith('passed-over').length,
     };

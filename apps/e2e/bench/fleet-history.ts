@@ -22,8 +22,7 @@
  *   --hosts 20, --hours 24, --cores 4   The rows have the ranges 1 h, 6 h, 24 h and 7 d, up to --hours
  *   --queried-only       Only the host of the host page has the series that the other rows do not read
  *   --irregular          Adds restarts, gaps, jitter in the timestamps, and dips of the iowait counters
- *   --redis              Stores the history in Redis, without a bucket
- *   --bucket             With --redis: moves the history to a bucket in Redis before the rows
+ *   --redis              Stores the history in Redis
  *   --brokers 1          Further brokers join before the rows
  *   --victoria           Compares with VictoriaMetrics
  *   --prometheus         Compares with Prometheus
@@ -91,7 +90,6 @@ const { values: flags } = parseArgs({
     'queried-only': { type: 'boolean', default: false },
     irregular: { type: 'boolean', default: false },
     redis: { type: 'boolean', default: false },
-    bucket: { type: 'boolean', default: false },
     brokers: { type: 'string', default: '1' },
     victoria: { type: 'boolean', default: false },
     prometheus: { type: 'boolean', default: false },
@@ -112,7 +110,6 @@ const shape = { ...size, isQueriedOnly: flags['queried-only'], isIrregular: flag
 const history = new History(shape, readEnd());
 const deployment = {
   hasRules: flags.browser !== undefined,
-  hasBucket: flags.bucket,
   brokers: Number(flags.brokers),
 };
 /** By name. This checkout is the first. */

@@ -91,7 +91,7 @@ export async function openBackup(
       shared,
       uploads,
     }),
-    formerStorage: new FormerStorage({ partitions }),
+    formerStorage: new FormerStorage({ partitions, shared }),
     refills: new ReportRefills({ partitions, readIndex, control, settings, dropRules }),
     pasts: new PastBackup({ partitions, readIndex, control }),
     uploads,

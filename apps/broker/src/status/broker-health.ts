@@ -3,11 +3,14 @@ import type { OpenedPartitions } from '@ringwatch/cluster-node';
 import { publishChecks, withoutCredentials, type Backend } from '@ringwatch/health';
 import { sleep, type GuardedClock } from '@ringwatch/kernel';
 import { systemClock as clock } from '@ringwatch/kernel/system';
-import { MAIN_CLUSTER } from '@ringwatch/partition';
+import type { MemoryForecast } from '@ringwatch/metrics-store';
+import { MAIN_CLUSTER, ownerOfBucket } from '@ringwatch/partition';
 import { parseFormerListen, readConnection, type ServiceProcess } from '@ringwatch/service';
 import type { BrokerConfig } from '../config.ts';
 import type { ConfigSyncContact } from '../report-versions.ts';
 import type { StatusAnswer } from '../rest-schemas.ts';
+import type { SettingsHolder } from '../settings.ts';
+import { listRedisWarnings } from './redis-warnings.ts';
 import { samplePeriodically } from './sample-periodically.ts';
 import type { StorageMetrics } from './storage-metrics.ts';
 
@@ -21,6 +24,7 @@ interface HealthSources {
   };
   /** `--consul-url`, or its default. */
   readonly consulUrl: string | undefined;
+  readonly settings: Pick<SettingsHolder, 'routing'>;
   readonly configSync: ConfigSyncContact;
   readonly guardedClock: GuardedClock;
 }
@@ -55,14 +59,25 @@ export class BrokerHealth {
     done.abort();
   }
 
-  read(): Pick<StatusAnswer, 'backends' | 'lockedOut' | 'formerHosts'> {
+  read(): Pick<StatusAnswer, 'backends' | 'lockedOut' | 'formerHosts' | 'redisWarnings'> {
     const silent = this.sources.opened.finder.listSilent();
     const [example] = silent;
     return {
       backends: [...this.#listStores(), ...this.#listConfiguration()],
       lockedOut: this.#lockedOut,
+      redisWarnings: listRedisWarnings(this.sources.opened.storageMetrics.probes, this.forecastRedis()),
       formerHosts: example === undefined ? undefined : { hosts: silent.length, example },
     };
+  }
+
+  /** The history grows until the first host has reported for the longest retention. */
+  forecastRedis(): MemoryForecast[] {
+    const { partitions, storageMetrics } = this.sources.opened;
+    if (storageMetrics.probes.length === 0) return [];
+    let firstMs = clock.nowMs();
+    for (const { replica } of partitions.local.values())
+      for (const { firstSeenMs } of replica.state.hosts.values()) firstMs = Math.min(firstMs, firstSeenMs);
+    return storageMetrics.forecastRedis(firstMs + this.sources.settings.routing().historyMs - clock.nowMs());
   }
 
   /** Concurrent requests share one query. An unreachable Consul is not queried. */
@@ -103,7 +118,8 @@ export class BrokerHealth {
       stores.push({ use: 'history', kind: 'redis', ...identity, primaries, isUp: servers !== undefined });
     }
     for (const [name, { problem }] of shared.statuses)
-      stores.push({ use: 'history', kind: 's3', name, isUp: problem === undefined });
+      if (ownerOfBucket(name) === undefined)
+        stores.push({ use: 'history', kind: 's3', name, isUp: problem === undefined });
     return stores;
   }
 

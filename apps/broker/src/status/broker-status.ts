@@ -53,6 +53,7 @@ export class BrokerStatus {
       ...options,
       clock: systemClock,
       storeNeed: () => this.#retention.neededFraction,
+      redis: () => options.health.forecastRedis(),
       log: { bytesMax: () => logSpace.bytesMax, retainedMs: logSpace.retainedMs, bytesPerMs },
       busyMs: () => performance.eventLoopUtilization().active,
     });

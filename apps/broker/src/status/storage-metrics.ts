@@ -1,12 +1,20 @@
 import { statfs } from 'node:fs/promises';
+import { join } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
-import { EmbeddedStore, type MetricsStore, type StorageClusters } from '@ringwatch/metrics-store';
+import {
+  EmbeddedStore,
+  MemoryTrend,
+  type ClusterServers,
+  type MemoryForecast,
+  type MetricsStore,
+  type StorageClusters,
+} from '@ringwatch/metrics-store';
 import type { ServerInfo } from '@ringwatch/redis-client';
 import type { Target } from '@ringwatch/replica';
 import { durationHistogram, publishConnection, type Metrics } from '@ringwatch/service';
 import { samplePeriodically, type SamplingContext } from './sample-periodically.ts';
 
-type ProbeResults = Awaited<ReturnType<StorageClusters['readServers']>>;
+type ProbeResults = readonly ClusterServers[];
 
 /** Exports the latency and errors of store writes, and the use of the store, Redis and the disk. */
 export class StorageMetrics {
@@ -14,6 +22,7 @@ export class StorageMetrics {
   #writeErrors = 0;
   #rollupErrors = 0;
   #probes: ProbeResults = [];
+  #trend: MemoryTrend | undefined;
 
   constructor(
     private readonly metrics: Metrics,
@@ -30,6 +39,11 @@ export class StorageMetrics {
   /** The latest probe of each storage cluster. */
   get probes(): ProbeResults {
     return this.#probes;
+  }
+
+  /** See `MemoryTrend.forecast`. */
+  forecastRedis(growingMs: number): MemoryForecast[] {
+    return this.#trend?.forecast(this.#probes, growingMs) ?? [];
   }
 
   /** Returns `target` with measured writes, and counts its failed rollups. */
@@ -91,7 +105,7 @@ export class StorageMetrics {
       free.set(bfree * bsize);
       available.set(bavail * bsize);
     });
-    if (clusters !== undefined) this.#publishRedis(clusters);
+    if (clusters !== undefined) this.#publishRedis(clusters, join(dataDir, 'redis-memory.json'));
     const store = readStore();
     if (!(store instanceof EmbeddedStore)) return;
     const limit = this.#gauge('ringwatch_store_limit_bytes', 'Size limit of the embedded store');
@@ -102,7 +116,7 @@ export class StorageMetrics {
     });
   }
 
-  #publishRedis(clusters: StorageClusters): void {
+  #publishRedis(clusters: StorageClusters, trendPath: string): void {
     const used = this.#gauge('ringwatch_redis_memory_used_bytes', 'used_memory of the fullest Redis primary');
     const limit = this.#gauge('ringwatch_redis_memory_limit_bytes', 'maxmemory of the fullest Redis primary');
     const eviction = this.#gauge(
@@ -114,6 +128,7 @@ export class StorageMetrics {
     publishStorageClusters(this.metrics, () => this.#probes);
     publishConnection(this.metrics, 'redis', () => ({ isUp, errors: probeErrors + this.#writeErrors }));
     void samplePeriodically(this.context, async () => {
+      this.#trend ??= await MemoryTrend.open(trendPath);
       const results = await clusters.readServers();
       this.#probes = results;
       const failures = results.filter((result) => result.servers === undefined).length;
@@ -123,8 +138,9 @@ export class StorageMetrics {
       const [fullest] = servers.toSorted(byFullness);
       if (fullest === undefined) return;
       used.set(fullest.usedBytes ?? 0);
-      limit.set(fullest.limitBytes ?? 0);
+      limit.set(fullest.fullness === undefined ? 0 : (fullest.limitBytes ?? 0));
       eviction.set(Number(servers.some(mayEvict)));
+      await this.#trend.record(results, this.context.clock.nowMs());
     });
   }
 

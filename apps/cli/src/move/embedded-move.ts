@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
-import { checkDestination } from '@ringwatch/metrics-store';
+import { checkFitness } from '@ringwatch/metrics-store';
 import { EXIT, Failure, formatBar, logProgress, plural, type BrokerApi } from '@ringwatch/operator-client';
 import { printWarnings } from '../confirm.ts';
 import { OutageWait } from './outage-wait.ts';
@@ -140,7 +140,7 @@ export class EmbeddedMove {
   ): void {
     const failures: string[] = [];
     for (const { cluster, primaries } of destinations) {
-      for (const { check, isFailure, detail } of checkDestination(primaries, addedBytes(cluster))) {
+      for (const { check, isFailure, detail } of checkFitness(primaries, addedBytes(cluster))) {
         const text = `storage cluster "${cluster}": ${detail}`;
         const stops = isFailure && enforced.includes(check) && !this.options.ignoredChecks.includes(check);
         if (stops) failures.push(`${text} (or pass --ignore-checks ${check})`);

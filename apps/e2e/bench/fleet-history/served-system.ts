@@ -8,7 +8,6 @@ import type { ChildApp } from '@ringwatch/testing';
 import { freePort } from '../../../../tools/services/index.mjs';
 import { configure } from '../../src/chaos/configuration.ts';
 import { settled } from '../../src/cluster/cluster-state.ts';
-import { until } from '../../src/until.ts';
 import { countStoredReports, type Endpoint } from './client.ts';
 import { resume, type Subject } from './stages.ts';
 import type { System } from './system.ts';
@@ -27,8 +26,6 @@ export interface ServedSystem extends Endpoint {
 export interface Deployment {
   /** Whether the built-in rules run. */
   readonly hasRules: boolean;
-  /** Whether the history moves to a bucket in Redis. */
-  readonly hasBucket: boolean;
   /** The further brokers join the first, and copy its history. */
   readonly brokers: number;
 }
@@ -36,7 +33,7 @@ export interface Deployment {
 /** @throws unless a query finds every report of the history. */
 export async function serve(subject: Subject, stage: string, deployment: Deployment): Promise<ServedSystem> {
   const { history } = subject;
-  const { hasRules, hasBucket } = deployment;
+  const { hasRules } = deployment;
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fleet-history-'));
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
   const { system, nowMs } = await resume(subject, stage, folder);
@@ -46,7 +43,6 @@ export async function serve(subject: Subject, stage: string, deployment: Deploym
     await configure(configSync, `alert-rules/${key}`, { expression: 'vector(0) > 0', severity: 'info' });
   const brokers = await startBrokers(system, deployment.brokers, [`--consul-url=${configSync.http}`]);
   const broker = brokers[0] as ChildApp;
-  if (hasBucket) await useBucket(configSync);
   const gatewayFlags = [...brokers.map(({ grpc }) => `--brokers=${grpc}`), '--no-evaluate-rules'];
   const gateway = await system.startApp('visualization-gateway', gatewayFlags);
   const endpoint = { url: gateway.http, prometheusUrl: `${gateway.http}/prometheus` };
@@ -83,16 +79,4 @@ async function startBrokers(system: System, count: number, flags: readonly strin
   }
   await settled(brokers[0] as ChildApp, count);
   return brokers;
-}
-
-async function useBucket(configSync: ChildApp): Promise<void> {
-  const bucket = { kind: 'redis', storageCluster: 'main' };
-  const isAccepted = (): Promise<boolean> =>
-    configure(configSync, 'buckets/history', bucket).then(
-      () => true,
-      () => false,
-    );
-  // A broker that has just started may not have reported its cluster version.
-  await until('the document of the bucket', isAccepted);
-  await configure(configSync, 'routes/all', { hosts: '*', storageCluster: 'main', bucket: 'history' });
 }

@@ -3,13 +3,14 @@ import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ChildApp } from '@ringwatch/testing';
-import { askRedis, startRedis, type Server } from '../../../../tools/services/index.mjs';
+import { startRedis, type Server } from '../../../../tools/services/index.mjs';
 import { cpuSecondsOf } from '../../src/process-usage.ts';
 import { required } from '../../src/prometheus/reference-programs.ts';
 import { scrape } from '../../src/scrape.ts';
 import { until } from '../../src/until.ts';
 
 export const PARTITIONS = 16;
+const APPEND_ONLY = ['--appendonly', 'yes'];
 const BROKER_FLAGS = [`--partitions=${PARTITIONS}`, '--grpc-port=0'];
 /** A broker begins a pass of its maintenance 10 s after the previous one. This time spans two passes. */
 const QUIET_SECONDS = 22;
@@ -52,7 +53,10 @@ export class System {
   static async open(options: SystemOptions): Promise<System> {
     mkdirSync(options.folder, { recursive: true });
     const folder = join(options.folder, 'redis');
-    return new System(options, options.hasRedis ? await required(startRedis({ folder })) : undefined);
+    return new System(
+      options,
+      options.hasRedis ? await required(startRedis({ folder, args: APPEND_ONLY })) : undefined,
+    );
   }
 
   async startApp(name: string, flags: readonly string[], instance = name): Promise<ChildApp> {
@@ -100,8 +104,6 @@ export class System {
   /** Leaves a folder from which a system can start again. */
   async stop(): Promise<void> {
     for (const app of this.#apps.toReversed()) await app.stop();
-    if (this.redis === undefined) return;
-    await askRedis(this.redis.port, 'save');
-    await this.redis.stop();
+    await this.redis?.stop();
   }
 }

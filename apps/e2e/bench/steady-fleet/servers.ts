@@ -79,7 +79,8 @@ async function startRingwatch(name: string, folder: string, options: ServerOptio
   const layoutFlags = LAYOUTS[layout];
   if (layoutFlags === undefined)
     throw new Error(`unknown server ${name}: use prometheus, victoria, ${Object.keys(LAYOUTS).join(', ')}`);
-  const redis = layout === 'redis' ? await required(startRedis()) : undefined;
+  const redis =
+    layout === 'redis' ? await required(startRedis({ args: ['--appendonly', 'yes'] })) : undefined;
   const flags = [
     ...layoutFlags,
     ...(redis === undefined ? [] : ['--redis', redis.url]),

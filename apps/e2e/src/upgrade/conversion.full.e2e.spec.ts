@@ -3,6 +3,7 @@ import { cpSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { askRedis, type Server } from '../../../../tools/services/index.mjs';
 import { BrokerReader } from '../ageing/broker-reader.ts';
 import { checkHours, checkReports, checkSamples } from '../ageing/fleet-checks.ts';
 import { FleetFeed } from '../ageing/fleet-feed.ts';
@@ -11,9 +12,11 @@ import { measureSteadyStore, measureStore } from '../ageing/store-usage.ts';
 import { SmallDisk } from '../durability/failing-disk.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { scrape } from '../scrape.ts';
+import { listKeys } from '../storage/redis-keys.ts';
 import { shiftedClockEnv, type Fixture } from './fixture.ts';
 import {
   HISTORY_START,
+  RELEASES_BEFORE_VERSION_11,
   RELEASES_BEFORE_VERSION_8,
   REPORTS_ONLY_RELEASES,
   SINGLE_BROKER_RELEASE,
@@ -27,6 +30,8 @@ const WAIT = { timeout: 180_000, interval: 200 };
 const TEST = { timeout: 900_000 };
 /** All windows have settled by then, and a broker that is more than a day behind logs its progress. */
 const DOWNTIME_MS = 2 * DAY_MS;
+/** All windows have settled by then, and the agent's buffer is not too old to deliver. */
+const SETTLED_MS = 5 * HOUR_MS;
 /** A fixture alone converts within a second, so its store receives these hours too. */
 const ADDED = { startMs: HISTORY_START * 1_000 - 20 * HOUR_MS, endMs: HISTORY_START * 1_000 };
 const MIB = 2 ** 20;
@@ -214,3 +219,26 @@ rootTest('a conversion pauses on a short disk, and evicts nothing', TEST, async 
     disk.unmount();
   }
 });
+
+test.each(['0.5.0', ...RELEASES_BEFORE_VERSION_11])(
+  'the Redis of %s converts once it is fit',
+  TEST,
+  async (release) => {
+    const fixture = await openFixture({ release, store: 'redis', stop: 'clean' }, SETTLED_MS);
+    const redis = fixture.server as Server;
+    const upgraded = { ...fixture, release, added: undefined };
+    const system = await launch('--data', fixture.data, '--redis', redis.url);
+    await expectWhole(system, upgraded);
+    const listOldChunks = async () =>
+      (await listKeys(redis, 'chunks')).filter(
+        (key) => Number(key.split(':').at(-1)) < fixture.stoppedAtMs / 1_000,
+      );
+    await askRedis(redis.port, 'config', 'set', 'appendonly', 'yes');
+    const isConverted = async () =>
+      (await listKeys(redis, 'block-piece')).length > 0 && (await listOldChunks()).length === 0;
+    const untilMs = performance.now() + WAIT.timeout;
+    while (!(await isConverted()) && performance.now() < untilMs) await expectWhole(system, upgraded);
+    expect(await listOldChunks()).toEqual([]);
+    await expectWhole(system, upgraded);
+  },
+);

@@ -99,6 +99,11 @@ export interface BrokerResponses {
     readonly isLeader: boolean;
     readonly hostIds: ReadonlyArray<string>;
   };
+  readonly moveBlocks: {
+    readonly isLeader: boolean;
+    /** 0 if none are left */
+    readonly blocks: number;
+  };
   readonly detachStorage: {
     readonly isLeader: boolean;
     readonly clusters: ReadonlyArray<string>;
@@ -743,13 +748,16 @@ export interface BrokerResponses {
     readonly effectiveRetentionMs?: number;
     /** The estimated part of each limit that the current load needs, the largest first */
     readonly capacity?: ReadonlyArray<{
-      readonly limit: "store" | "log" | "head" | "series" | "cpu" | "disk";
+      readonly limit: "store" | "log" | "head" | "series" | "cpu" | "disk" | "redis";
       readonly used: number;
+      readonly daysLeft?: number;
     }>;
     /** The absolute path of the broker's data directory */
     readonly dataDir?: string;
     /** Present if --host-retention-ms is shorter than the history retention */
     readonly hostRetentionWarning?: string;
+    /** The faults of persistence, eviction and memory in the storage clusters */
+    readonly redisWarnings?: ReadonlyArray<string>;
     /** Present while a Redis database of this cluster belongs to another system */
     readonly keySpaceWarning?: string;
     /** The stores and servers that this broker uses */

@@ -35,6 +35,23 @@ export function createClock(nowMs: number): LeapingClock {
   return clock;
 }
 
+/** Leaps until the broker has flushed and trimmed its log. */
+export async function awaitEmptyLog(http: string, clock: LeapingClock): Promise<void> {
+  const isEmpty = async (): Promise<boolean> => {
+    const [bytes = Infinity] = await scrape(http, 'ringwatch_log_retained_bytes');
+    return bytes < CONTROL_BYTES_MAX;
+  };
+  // A flusher that is busy during a leap sets its next deadline afterwards, and needs another leap.
+  for (let leaps = 1; ; leaps++) {
+    await clock.leapTo(clock.nowMs() + FLUSH_LEAP_MS);
+    try {
+      return await until('a trimmed log', isEmpty, { timeoutMs: leaps * FLUSH_WAIT_MS });
+    } catch (error) {
+      if (leaps === FLUSH_LEAPS_MAX) throw error;
+    }
+  }
+}
+
 export class HistorySystem {
   readonly system: BackupSystem;
   /** The events that the broker has acknowledged. */
@@ -84,19 +101,7 @@ export class HistorySystem {
 
   /** Waits until only the store has the reports, and only the partitions' state has their past. */
   async awaitEmptyLog(clock: LeapingClock): Promise<void> {
-    const isEmpty = async (): Promise<boolean> => {
-      const [bytes = Infinity] = await scrape(this.system.first.http, 'ringwatch_log_retained_bytes');
-      return bytes < CONTROL_BYTES_MAX;
-    };
-    // A flusher that is busy during a leap sets its next deadline afterwards, and needs another leap.
-    for (let leaps = 1; ; leaps++) {
-      await clock.leapTo(clock.nowMs() + FLUSH_LEAP_MS);
-      try {
-        return await until('a trimmed log', isEmpty, { timeoutMs: leaps * FLUSH_WAIT_MS });
-      } catch (error) {
-        if (leaps === FLUSH_LEAPS_MAX) throw error;
-      }
-    }
+    await awaitEmptyLog(this.system.first.http, clock);
   }
 
   /** Waits until a range of whole hours needs no report, because its late reports are summarised too. */

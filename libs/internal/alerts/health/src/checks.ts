@@ -160,6 +160,15 @@ export const CHECKS: readonly Check[] = [
       brokers && [...new Set(brokers.flatMap(({ status }) => status?.keySpaceWarning ?? []))],
   },
   {
+    id: 'redis-unfit',
+    severity: 'warning',
+    title: 'Redis at risk',
+    advice: `A Redis lacks persistence or memory, or evicts keys. ${SEE_HEALTH}`,
+    // The figures differ between the brokers, so only one is quoted.
+    find: ({ brokers }) =>
+      brokers && (brokers.find(({ status }) => status?.redisWarnings?.[0])?.status?.redisWarnings ?? []),
+  },
+  {
     id: 'former-hosts',
     severity: 'warning',
     title: 'former hosts missing',

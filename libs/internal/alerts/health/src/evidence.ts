@@ -48,6 +48,7 @@ export interface BrokerEvidence extends ProcessEvidence {
           | { readonly hosts: number; readonly flags: string; readonly isMoved?: boolean | undefined }
           | undefined;
         readonly formerHosts?: { readonly hosts: number; readonly example: string } | undefined;
+        readonly redisWarnings?: readonly string[] | undefined;
         readonly keySpaceWarning?: string | undefined;
         readonly hostRetentionWarning?: string | undefined;
       }

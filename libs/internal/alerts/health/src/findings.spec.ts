@@ -30,6 +30,7 @@ const FAULTS: readonly (readonly [check: string, severity: string, Evidence])[] 
   ['store', 'problem', broker({ checks: { store: DEGRADED } })],
   ['broker', 'problem', broker({ checks: { store: OK, log: DEGRADED } })],
   ['shared-redis', 'warning', broker({ status: { keySpaceWarning: 'shared' } })],
+  ['redis-unfit', 'warning', broker({ status: { redisWarnings: ['no append-only file'] } })],
   ['former-hosts', 'warning', broker({ status: { formerHosts: { hosts: 1, example: 'web-1' } } })],
   ['consul-omitted', 'warning', sync({ 'former-consul': DEGRADED })],
   ['embedded-lost', 'warning', sync({ embedded: OK, 'lost-documents': DEGRADED })],

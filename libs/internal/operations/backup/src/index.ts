@@ -1,5 +1,5 @@
 export type { Backup } from './backup/backup-folder.ts';
-export { detachStorage, listUnmovedHosts } from './transfer/former-storage.ts';
+export { detachStorage, listUnmovedHosts, moveBlocks } from './transfer/former-storage.ts';
 export { adoptBucket, releaseBucket } from './backup/bucket-ownership.ts';
 export type { ConfigurationFlags } from './backup/configuration-copy.ts';
 export { takeBackup } from './backup/take-backup.ts';

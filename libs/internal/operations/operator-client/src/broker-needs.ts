@@ -1,4 +1,4 @@
-/** Estimates the needs of a broker that holds a whole fleet (docs/internals/capacity-model.md). */
+/** Estimates a broker's and a Redis' needs for a whole fleet (docs/internals/capacity-model.md). */
 import { formatBytes } from './text/format-bytes.ts';
 
 const GIB = 2 ** 30;
@@ -15,6 +15,10 @@ const USABLE_CORES = 2;
 const REPLICAS = 3;
 /** The part of a broker's memory that is left for its queries. */
 const QUERY_FRACTION = 1 / 4;
+/** Redis keeps raw reports for 15 minutes, and seals blocks only while a fifth of its memory is free. */
+const REDIS = { rawSeconds: 900, reportBytes: 440, sampleBytes: 50, usableFraction: 0.8 };
+/** The minute rollups and the window summaries of reports. */
+const REDIS_HISTORY = { factor: 1.1, seriesDayBytes: 3_600 };
 
 /** The costs of one report or scrape, of one sample, and of one series. */
 const COSTS = {
@@ -52,23 +56,59 @@ export interface BrokerNeeds {
 }
 
 export function estimateBroker(fleet: Fleet): BrokerNeeds {
-  const { kind, hosts, seriesPerHost, everySeconds, historyDays, rollupDays = ROLLUP_DAYS } = fleet;
-  const { cpuSeconds, logBytes, historyBytes, rollupDayBytes, seriesBytes } = COSTS[kind];
+  const { kind, hosts, seriesPerHost, everySeconds } = fleet;
+  const { cpuSeconds, logBytes, seriesBytes } = COSTS[kind];
   const series = hosts * seriesPerHost;
   const samplesPerSecond = series / everySeconds;
   const perSecond = (cost: { readonly report: number; readonly sample: number }): number =>
     (hosts / everySeconds) * cost.report + samplesPerSecond * cost.sample;
-  const dayBytes = samplesPerSecond * DAY_SECONDS * historyBytes.sample + series * historyBytes.seriesDay;
-  const storeBytes = withHeadroom(historyDays * dayBytes);
   const logLimit = withHeadroom(LOG_SECONDS * perSecond(logBytes));
   const headBytes = series * HEAD.seriesBytes + samplesPerSecond * HEAD.seconds * HEAD.sampleBytes;
   const heldBytes = BASE.memoryBytes + HEAD.overhead * headBytes + series * seriesBytes;
-  const keptBytes = storeBytes + Math.ceil(series * Math.max(rollupDays, historyDays) * rollupDayBytes);
+  const keptBytes = withHeadroom(blockBytesOf(fleet)) + rollupBytesOf(fleet);
   return {
     cores: Number((BASE.cores + perSecond(cpuSeconds)).toPrecision(2)),
     memoryBytes: GIB * Math.ceil(heldBytes / (1 - QUERY_FRACTION) / GIB),
     diskBytes: keptBytes + 2 * logLimit,
   };
+}
+
+export interface RedisNeeds {
+  readonly rawReports: number;
+  readonly rawBytes: number;
+  readonly packedBytes: number;
+  readonly rollupBytes: number;
+  readonly totalBytes: number;
+}
+
+export function estimateRedis(fleet: Fleet): RedisNeeds {
+  const { kind, hosts, seriesPerHost, everySeconds, historyDays } = fleet;
+  const isReported = kind === 'reports';
+  const rawReports = isReported ? Math.round((hosts * REDIS.rawSeconds) / everySeconds) : 0;
+  const rawBytes = Math.ceil(rawReports * (REDIS.reportBytes + REDIS.sampleBytes * seriesPerHost));
+  const summaryBytes = isReported ? hosts * seriesPerHost * historyDays * REDIS_HISTORY.seriesDayBytes : 0;
+  const packedBytes = Math.round(REDIS_HISTORY.factor * blockBytesOf(fleet) + summaryBytes);
+  const rollupBytes = rollupBytesOf(fleet);
+  return { rawReports, rawBytes, packedBytes, rollupBytes, totalBytes: rawBytes + packedBytes + rollupBytes };
+}
+
+export function formatRedisNeeds({ rawBytes, packedBytes, rollupBytes, totalBytes }: RedisNeeds): string {
+  const parts = [
+    `${formatBytes(rawBytes)} of raw reports`,
+    `${formatBytes(packedBytes)} of history`,
+    `${formatBytes(rollupBytes)} of hourly rollups`,
+  ];
+  const limit = `give it and each replica ${formatBytes(totalBytes / REDIS.usableFraction)} or more`;
+  return `Redis: about ${formatBytes(totalBytes)} in all (${parts.join(', ')}); ${limit}\n`;
+}
+
+function blockBytesOf({ kind, hosts, seriesPerHost, everySeconds, historyDays }: Fleet): number {
+  const { sample, seriesDay } = COSTS[kind].historyBytes;
+  return hosts * seriesPerHost * historyDays * ((DAY_SECONDS / everySeconds) * sample + seriesDay);
+}
+
+function rollupBytesOf({ kind, hosts, seriesPerHost, historyDays, rollupDays = ROLLUP_DAYS }: Fleet): number {
+  return Math.ceil(hosts * seriesPerHost * Math.max(rollupDays, historyDays) * COSTS[kind].rollupDayBytes);
 }
 
 /** Rounds up to whole GiB. */

@@ -47,7 +47,13 @@ export {
 } from './api/find-config-sync.ts';
 export { tryParseJson } from './api/http-request.ts';
 export { retryQuery, retryRead } from './api/retry-query.ts';
-export { estimateBroker, formatBrokerNeeds, overloadWarning } from './broker-needs.ts';
+export {
+  estimateBroker,
+  estimateRedis,
+  formatRedisNeeds,
+  formatBrokerNeeds,
+  overloadWarning,
+} from './broker-needs.ts';
 export { formatBytes } from './text/format-bytes.ts';
 export { plural } from './text/plural.ts';
 export {

@@ -32,6 +32,8 @@ export const SINCE_VERSION = {
   movedGaps: 12,
   /** A partition's log may have the entry `past`. */
   pasts: 12,
+  /** A storage cluster seals the history of its hosts without a configured bucket. */
+  ownBuckets: 12,
 } as const;
 
 interface VersionState {

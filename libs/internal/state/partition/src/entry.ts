@@ -38,6 +38,8 @@ export interface StorageRouting {
   readonly historyMs: number;
   /** Layout for hosts without a route. Defaults to `raw`. */
   readonly layout?: Layout;
+  /** The clusters that keep the settled history of their hosts as blocks. */
+  readonly sealing?: readonly string[];
   /** The main shared target, while the cluster switches to it from the embedded store. */
   readonly switchesTo?: string;
 }

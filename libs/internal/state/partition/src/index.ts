@@ -10,6 +10,8 @@ export {
   MAIN_CLUSTER,
   packedTierOf,
   PERIODS_MAX,
+  ownBucketOf,
+  ownerOfBucket,
   type StorageRoutes,
   type RoutePeriod,
 } from './storage-routes.ts';

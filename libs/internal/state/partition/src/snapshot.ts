@@ -280,6 +280,7 @@ function stateOf(header: Header): PartitionState {
   for (const [hostId, index] of header.forgotten) state.forgotten.set(hostId, index);
   state.deletions = header.deletions ?? [];
   state.routes = new StorageRoutes(header.routes);
+  state.routes.sealing = header.settings.storage?.sealing ?? [];
   state.series.steps = [...(header.sampleSteps ?? [])];
   if (header.seriesDeletions !== undefined) state.seriesDeletions.restore(header.seriesDeletions);
   Object.assign(state.catalogue, header.catalogue);

@@ -8,6 +8,7 @@
  *    under them has expired, because queries must read those tiers too.
  * 3. Every cluster in use has a raw tier, even if it holds no reports, because that tier applies host
  *    deletions.
+ * 4. A packed host whose route names no bucket uses the own bucket of its cluster, while that cluster seals.
  */
 import { compileGlob } from '@ringwatch/kernel';
 import type { Layout, StorageRoute } from './entry.ts';
@@ -15,6 +16,8 @@ import type { Layout, StorageRoute } from './entry.ts';
 /** The cluster of hosts without a route, and also the name of its raw tier. */
 export const MAIN_CLUSTER = 'main';
 const PACKED = '/packed';
+/** The key of a bucket's document has no colon. */
+const OWN_BUCKET = 'redis:';
 /** Size of the cache of routes by host. A full cache is cleared. */
 const CACHED_HOSTS_MAX = 100_000;
 /** Maximum number of route periods. At this limit, the leader defers further route changes. */
@@ -28,6 +31,16 @@ export function packedTierOf(cluster: string): string {
 /** Returns the cluster that a storage tier belongs to. */
 export function clusterOf(tier: string): string {
   return tier.endsWith(PACKED) ? tier.slice(0, -PACKED.length) : tier;
+}
+
+/** Returns the name of the bucket that a storage cluster is for its own hosts. */
+export function ownBucketOf(cluster: string): string {
+  return OWN_BUCKET + cluster;
+}
+
+/** The inverse of {@link ownBucketOf}. Returns undefined for a configured bucket. */
+export function ownerOfBucket(bucket: string): string | undefined {
+  return bucket.startsWith(OWN_BUCKET) ? bucket.slice(OWN_BUCKET.length) : undefined;
 }
 
 /** The routes that apply to entries from log index `since` on. */
@@ -97,6 +110,8 @@ class RouteTable {
 }
 
 export class StorageRoutes {
+  /** See `StorageRouting.sealing`. It applies to all history, so it is no part of a period. */
+  sealing: readonly string[] = [];
   /** One table per period, oldest first. Never empty. */
   #tables: RouteTable[];
   #clusters: readonly string[] = [MAIN_CLUSTER];
@@ -142,14 +157,15 @@ export class StorageRoutes {
     return new Set(this.#tables.map((table) => table.destinationOf(hostId).digits));
   }
 
-  /** The shared buckets that the current routes name. */
+  /** The shared buckets that the current routes use. */
   get buckets(): string[] {
-    return [...new Set(this.#tableAt(Infinity).routed.flatMap(({ bucket }) => bucket ?? []))];
+    const { routed, other } = this.#tableAt(Infinity);
+    return [...new Set([...routed, other].flatMap((destination) => this.#bucketAt(destination) ?? []))];
   }
 
   /** Returns the bucket that receives the host's settled history now, whenever that history was logged. */
   bucketOf(hostId: string): string | undefined {
-    return this.#tableAt(Infinity).destinationOf(hostId).bucket;
+    return this.#bucketAt(this.#tableAt(Infinity).destinationOf(hostId));
   }
 
   /** Returns the cluster that stores the host's reports at log `index`. */
@@ -227,6 +243,11 @@ export class StorageRoutes {
     if (!isOver(this.#tables[1])) return;
     while (isOver(this.#tables[1])) this.#tables.shift();
     this.#rebuildIndexes();
+  }
+
+  #bucketAt({ bucket, cluster, history }: Destination): string | undefined {
+    const isSealing = history !== cluster && this.sealing.includes(cluster);
+    return bucket ?? (isSealing ? ownBucketOf(cluster) : undefined);
   }
 
   #tableAt(index: number): RouteTable {

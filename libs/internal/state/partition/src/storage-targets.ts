@@ -45,8 +45,10 @@ export function switchStore(
 export function applyRoutes(
   state: RoutingState,
   index: number,
-  { routes = [], layout }: Partial<StorageRouting> = {},
+  { routes = [], layout, sealing = [] }: Partial<StorageRouting> = {},
 ): void {
+  if (sealing.join() !== state.routes.sealing.join()) state.catalogue.unseal(0);
+  state.routes.sealing = sealing;
   const before = state.routes.tiers;
   if (!state.routes.change({ since: index, sinceMs: state.timeMs, routes, layout })) return;
   state.catalogue.unseal(0);
@@ -62,9 +64,10 @@ export function applyRoutes(
 
 /** The marks of dropped tiers go too: their names may later stand for other servers. */
 export function detachFormerRoutes(state: RoutingState, since: number): void {
-  const { periods, tiers } = state.routes;
+  const { periods, tiers, sealing } = state.routes;
   if (since !== state.routes.since) return;
   state.routes = new StorageRoutes(periods.slice(-1));
+  state.routes.sealing = sealing;
   // The moved windows have bypassed the log.
   state.catalogue.unseal(0);
   for (const tier of tiers) if (!state.routes.tiers.includes(tier)) state.targets.delete(targetOf(tier, ''));

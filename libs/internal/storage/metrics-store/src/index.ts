@@ -28,7 +28,7 @@ export { hasRawReports } from './embedded/raw-reports.ts';
 export { storageClusterUrl } from './policy/configured-store.ts';
 export type { FormerCluster } from './policy/ports.ts';
 export { ReadFailureLog } from './policy/read-failure-log.ts';
-export { StorageClusters } from './policy/storage-clusters.ts';
+export { StorageClusters, type ClusterServers } from './policy/storage-clusters.ts';
 export {
   adoptMarks,
   rollupStoreOf,
@@ -52,5 +52,7 @@ export { deleteEmbeddedSeries } from './deletion/embedded-step.ts';
 export { SettledWindows, type SettledWindow } from './redis/settled-windows.ts';
 export { EmbeddedLifetimes } from './retention/embedded-lifetimes.ts';
 export { isStoreFull, type RetainedSpan, type StoredLifetimes } from './retention/stored-lifetimes.ts';
-export { checkDestination, compareDestination, type PrimaryFacts } from './redis/destination-checks.ts';
+export { canSeal, checkFitness, compareDestination, SEALING_FULLNESS_MAX } from './redis/redis-fitness.ts';
+export type { PrimaryFacts } from '@ringwatch/redis-client';
+export { MemoryTrend, type MemoryForecast } from './redis/memory-trend.ts';
 export { SourceDeletions } from './redis/source-deletions.ts';

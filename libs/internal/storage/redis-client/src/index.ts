@@ -16,7 +16,13 @@ export type { ReadsFrom } from './read-servers.ts';
 export { isWrongType, redisFault } from './redis-fault.ts';
 export { RedisCheck } from './redis-check.ts';
 export type { RedisCommand } from './check-commands.ts';
-export { checkServerInfo, readServerInfo, type RedisCaller, type ServerInfo } from './server-info.ts';
+export {
+  checkServerInfo,
+  readServerInfo,
+  type PrimaryFacts,
+  type RedisCaller,
+  type ServerInfo,
+} from './server-info.ts';
 export type { Redis } from 'ioredis';
 export { type Replication, readReplication } from './replication.ts';
 export { SlotClient } from './slot-client.ts';

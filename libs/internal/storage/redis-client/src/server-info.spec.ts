@@ -47,6 +47,8 @@ test('INFO yields the identity and eviction policy, and a denied INFO is not an 
     evictionPolicy: 'noeviction',
     isClusterNode: undefined,
     fullness: undefined,
+    hasFailedSave: false,
+    replicas: 0,
   });
   const full = 'used_memory:750\r\nmaxmemory:1000\r\n';
   expect((await readServerInfo({ call: async () => full })).fullness).toBe(0.75);

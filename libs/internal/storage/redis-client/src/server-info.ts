@@ -10,49 +10,71 @@ import { isDenied, isUnknownCommand } from './redis-fault.ts';
 export const REDIS_VERSION_MIN = '6.2.0';
 
 const FIELD = /^([a-z_]+):(.*?)\r?$/gm;
+const REPLICA_OFFSET = /^slave\d+:.*state=online,offset=(\d+)/gm;
+const SAVE_STATUSES = ['aof_last_write_status', 'rdb_last_bgsave_status'];
 
 /** Sends a command, and rejects with the server's error reply. Every ioredis client implements this. */
 export interface RedisCaller {
   call(name: string, ...args: string[]): Promise<unknown>;
 }
 
-/** Fields of INFO. A field is undefined if the server does not report it. */
-export interface ServerInfo {
+/** The fields of INFO that show whether a primary can keep history. A field is undefined if it is absent. */
+export interface PrimaryFacts {
+  /** `used_memory`. */
+  readonly usedBytes?: number | undefined;
+  /** `maxmemory`, or the machine's memory if there is no limit. */
+  readonly limitBytes?: number | undefined;
+  /** `maxmemory-policy`: the keys that the server evicts when it is out of memory. */
+  readonly evictionPolicy?: string | undefined;
+  readonly evictedKeys?: number | undefined;
+  /** `aof_enabled`. */
+  readonly hasAof?: boolean | undefined;
+  readonly hasFailedSave: boolean;
+  readonly replicas: number;
+  /** The replication offsets of the primary, and of its slowest replica. */
+  readonly offset?: number | undefined;
+  readonly replicatedOffset?: number | undefined;
+}
+
+export interface ServerInfo extends PrimaryFacts {
   /** The run ID and replication ID. A change means a different server or a different data history. */
   readonly id: string;
   readonly version: string | undefined;
-  /** `maxmemory-policy`: the keys that the server evicts when it is out of memory. */
-  readonly evictionPolicy: string | undefined;
   readonly isClusterNode: boolean | undefined;
   /** The fraction of `maxmemory` in use, from 0 to 1. Undefined if there is no limit. */
   readonly fullness: number | undefined;
-  /** `aof_enabled`. */
-  readonly hasAof?: boolean | undefined;
-  /** `used_memory`. */
-  readonly usedBytes?: number | undefined;
-  /** `maxmemory`. Undefined if there is no limit. */
-  readonly limitBytes?: number | undefined;
   /** The `host:port` of the server's socket, if the caller knows it. */
   readonly address?: string | undefined;
 }
 
 /** @throws the error of `redis` if the server is unreachable. */
 export async function readServerInfo(redis: RedisCaller): Promise<ServerInfo> {
-  const text = await redis.call('info').catch((error: unknown) => {
+  const reply = await redis.call('info').catch((error: unknown) => {
     if (isDenied(error) || isUnknownCommand(error)) return '';
     throw error;
   });
-  const fields = new Map(Array.from(String(text).matchAll(FIELD), ([, name, value]) => [name, value]));
-  const [used, limit] = ['used_memory', 'maxmemory'].map((name) => Number(fields.get(name)));
+  const text = String(reply);
+  const fields = new Map(Array.from(text.matchAll(FIELD), ([, name, value]) => [name, value]));
+  const readNumber = (name: string): number | undefined =>
+    fields.has(name) ? Number(fields.get(name)) : undefined;
+  const readFlag = (name: string): boolean | undefined =>
+    fields.has(name) ? fields.get(name) === '1' : undefined;
+  const [used, limit] = ['used_memory', 'maxmemory'].map(readNumber);
+  const offsets = Array.from(text.matchAll(REPLICA_OFFSET), ([, offset]) => Number(offset));
   return {
     id: `${fields.get('run_id')}/${fields.get('master_replid')}`,
     version: fields.get('redis_version'),
-    evictionPolicy: fields.get('maxmemory_policy'),
+    isClusterNode: readFlag('cluster_enabled'),
     fullness: limit && used ? used / limit : undefined,
-    hasAof: fields.has('aof_enabled') ? fields.get('aof_enabled') === '1' : undefined,
-    usedBytes: used || undefined,
-    limitBytes: limit || undefined,
-    isClusterNode: fields.has('cluster_enabled') ? fields.get('cluster_enabled') === '1' : undefined,
+    usedBytes: used,
+    limitBytes: limit || readNumber('total_system_memory') || undefined,
+    evictionPolicy: fields.get('maxmemory_policy'),
+    evictedKeys: readNumber('evicted_keys'),
+    hasAof: readFlag('aof_enabled'),
+    hasFailedSave: SAVE_STATUSES.some((name) => fields.get(name) === 'err'),
+    replicas: readNumber('connected_slaves') ?? 0,
+    offset: readNumber('master_repl_offset'),
+    replicatedOffset: offsets.length === 0 ? undefined : Math.min(...offsets),
   };
 }
 

@@ -52,7 +52,7 @@ export interface LeaderOptions {
   /** Allocates the buffer for an entry. */
   readonly allocate: (bytes: number) => Buffer;
   readonly defer: (run: () => void) => void;
-  readonly settings: () => PartitionSettings;
+  readonly settings: (logged: PartitionSettings) => PartitionSettings;
   readonly seriesLimits: () => SeriesLimits;
   readonly seriesBudget?: SeriesBudget | undefined;
   readonly onSampleConflict?: OnConflict | undefined;
@@ -225,16 +225,17 @@ export class Leader {
   }
 
   #areSettingsDue(): boolean {
-    const { state, settings } = this.#options;
+    const { state } = this.#options;
+    const settings = this.#options.settings(state.settings);
     // A broker that has yet to learn of the switch would replace the routes of Redis by local ones.
-    if (state.storeSwitch !== undefined && settings().storage?.layout === undefined) return false;
+    if (state.storeSwitch !== undefined && settings.storage?.layout === undefined) return false;
     // Each route change is kept for a while, and their number is limited.
     const isTaken = state.routes.periods.length < PERIODS_MAX;
-    return isTaken && JSON.stringify(settings()) !== JSON.stringify(state.settings);
+    return isTaken && JSON.stringify(settings) !== JSON.stringify(state.settings);
   }
 
   async #change(): Promise<void> {
-    const change = this.propose('settings', this.#options.settings());
+    const change = this.propose('settings', this.#options.settings(this.#options.state.settings));
     this.#changing = change.catch(() => undefined);
     try {
       await change;

@@ -30,7 +30,7 @@ export interface ReplicaOptions {
   readonly cache: EntryCache;
   /** Calls `run` at the end of the event-loop tick, like `setImmediate`. */
   readonly defer: (run: () => void) => void;
-  readonly settings: () => PartitionSettings;
+  readonly settings: (logged: PartitionSettings) => PartitionSettings;
   /** Returns the current limits on active series. Default: `DEFAULT_LIMITS`. */
   readonly seriesLimits?: (() => SeriesLimits) | undefined;
   /** Shared by the partitions of a process. It carries no compatibility promise. Default: no budget. */

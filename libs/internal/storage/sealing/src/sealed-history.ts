@@ -14,6 +14,7 @@ import {
   ownerNameOf,
   parseBlockName,
   PARTIAL_SUFFIX,
+  type BlockOrigin,
   type BlockView,
   type Bucket,
   type BucketMap,
@@ -22,7 +23,7 @@ import {
   type LiveBlock,
   type Tombstone,
 } from '@ringwatch/history-blocks';
-import { TimeSlices, type Clock } from '@ringwatch/kernel';
+import { TimeSlices, toFault, type Clock } from '@ringwatch/kernel';
 import type { BlockHint, BlockMark } from '@ringwatch/metrics';
 import type { CatalogueReplica } from './replica-ports.ts';
 import { mayHaveHosts } from './block-hosts.ts';
@@ -108,6 +109,27 @@ export class SealedHistory {
   usesBuckets(partition: number): boolean {
     const state = this.replicaOf(partition)?.state;
     return state !== undefined && (state.catalogue.folders.length > 0 || state.routes.buckets.length > 0);
+  }
+
+  /**
+   * Returns the hosts in the partition's readable blocks, each with the time of its last row in Unix ms.
+   * @throws {Fault} `unavailable` if a bucket is.
+   */
+  async listHosts(partition: number, origin: BlockOrigin): Promise<Map<string, number>> {
+    const lastTimesMs = new Map<string, number>();
+    const release = this.hold();
+    try {
+      for (const block of this.readableOf(partition)) {
+        const hosts = await this.reader.hosts(block).catch((error: unknown) => {
+          if (toFault(error).code === 'unavailable') throw error;
+        });
+        for (const [hostId, { lastMs }] of hosts?.[origin] ?? [])
+          lastTimesMs.set(hostId, Math.max(lastMs, lastTimesMs.get(hostId) ?? 0));
+      }
+    } finally {
+      release();
+    }
+    return lastTimesMs;
   }
 
   /** Replaces the shared blocks of a partition. */

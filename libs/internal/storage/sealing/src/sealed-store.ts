@@ -6,7 +6,6 @@ import {
   runBlockJob,
   totalBytes,
   totalMinuteBytes,
-  type BlockOrigin,
   type BlockView,
   type Bucket,
   type BucketAddress,
@@ -231,20 +230,6 @@ export class SealedStore {
     const count = tombstonedBlocks.length + this.history.retiredCount;
     if (count > 0) this.#maintenance.hasten(tombstonedBlocks);
     return count;
-  }
-
-  /** Returns the hosts in the partition's readable blocks, each with the time of its last row in Unix ms. */
-  async listHosts(partition: number, origin: BlockOrigin): Promise<Map<string, number>> {
-    const { history } = this;
-    const lastTimesMs = new Map<string, number>();
-    const release = history.hold();
-    for (const block of history.blocksOf(partition)) {
-      const hosts = await history.reader.hosts(block).catch(() => undefined);
-      for (const [hostId, { lastMs }] of hosts?.[origin] ?? [])
-        lastTimesMs.set(hostId, Math.max(lastMs, lastTimesMs.get(hostId) ?? 0));
-    }
-    release();
-    return lastTimesMs;
   }
 
   /** Starts no seal or merge of the partition until the returned function is called. */

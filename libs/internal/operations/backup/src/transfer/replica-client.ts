@@ -110,6 +110,10 @@ export class ReplicaClient {
     return (await this.#request('GET', 'unmoved')) as BrokerResponses['listUnmovedHosts'];
   }
 
+  async moveBlocks(cluster: string, hosts: string): Promise<BrokerResponses['moveBlocks']> {
+    return (await this.#request('POST', 'move-blocks', { cluster, hosts })) as BrokerResponses['moveBlocks'];
+  }
+
   async detachStorage(): Promise<BrokerResponses['detachStorage']> {
     return (await this.#request('POST', 'detach')) as BrokerResponses['detachStorage'];
   }

@@ -8,6 +8,7 @@ function open(sources: Partial<CapacitySources> = {}) {
     clock,
     storeNeed: () => undefined,
     diskNeed: () => undefined,
+    redis: () => [],
     log: { bytesMax: () => 1_000, retainedMs: 100, bytesPerMs: () => 1 },
     head: { bytesMax: () => 1_000, usage: () => ({ bytes: 300, seconds: 7_800 }) },
     series: () => ({ usedBytes: 10, budgetBytes: 100 }),

@@ -1,13 +1,16 @@
 /** Estimates the part of each limit that a broker's current load needs in a steady state. */
 import type { Clock } from '@ringwatch/kernel';
+import type { MemoryForecast } from '@ringwatch/metrics-store';
 import { RETAINED_FRACTION } from './log-share.ts';
 
-export const CAPACITY_LIMITS = ['store', 'log', 'head', 'series', 'cpu', 'disk'] as const;
+export const CAPACITY_LIMITS = ['store', 'log', 'head', 'series', 'cpu', 'disk', 'redis'] as const;
 
 export interface CapacityUse {
   readonly limit: (typeof CAPACITY_LIMITS)[number];
   /** Above 1, the load exceeds the limit. */
   readonly used: number;
+  /** The time until the memory of Redis is full, if it will be. */
+  readonly daysLeft?: number | undefined;
 }
 
 export interface CapacitySources {
@@ -16,6 +19,7 @@ export interface CapacitySources {
   readonly storeNeed: () => number | undefined;
   /** The same for its disk, which also holds the hourly rollups. */
   readonly diskNeed: () => number | undefined;
+  readonly redis: () => readonly MemoryForecast[];
   readonly log: {
     readonly bytesMax: () => number;
     readonly retainedMs: number;
@@ -47,6 +51,7 @@ export class Capacity {
   read(): CapacityUse[] {
     const { storeNeed, diskNeed, log, series } = this.sources;
     const { usedBytes, budgetBytes } = series();
+    const [redis] = this.sources.redis().toSorted((a, b) => b.needed - a.needed);
     const needs = {
       store: storeNeed(),
       log: (log.bytesPerMs() * log.retainedMs) / (log.bytesMax() * RETAINED_FRACTION),
@@ -54,8 +59,13 @@ export class Capacity {
       series: usedBytes / budgetBytes,
       cpu: this.#readCpu(),
       disk: diskNeed(),
+      redis: redis?.needed,
     };
-    const uses = CAPACITY_LIMITS.map((limit) => ({ limit, used: needs[limit] ?? NaN }));
+    const uses = CAPACITY_LIMITS.map((limit) => ({
+      limit,
+      used: needs[limit] ?? NaN,
+      ...(limit === 'redis' && { daysLeft: redis?.daysLeft }),
+    }));
     return uses.filter(({ used }) => Number.isFinite(used)).toSorted((a, b) => b.used - a.used);
   }
 

@@ -11,7 +11,7 @@ import { Block, encodeBlock, type Report } from '@ringwatch/metrics';
 import { rollupStoreOf, type MetricsStore } from '@ringwatch/metrics-store';
 import { ReportStatus, type PartitionState } from '@ringwatch/partition';
 import type { Missing, PartitionReplica } from '@ringwatch/replica';
-import type { SealedStore } from '@ringwatch/sealing';
+import type { SealedHistory } from '@ringwatch/sealing';
 import type { WriteRouter } from '../routing/write-router.ts';
 import type { ReplicaSet } from './replica-set.ts';
 import { readSpan, type PagedStore } from './stored-span.ts';
@@ -26,8 +26,9 @@ export interface HostFinderOptions {
   readonly restartedAtMs: (partition: number) => number | undefined;
   /** Returns the stores to search. */
   readonly stores: () => readonly MetricsStore[];
-  /** The history blocks of the embedded store. */
-  readonly sealed?: SealedStore | undefined;
+  readonly blocks?: Pick<SealedHistory, 'listHosts' | 'readableOf'>;
+  /** Lists the blocks that a former cluster has left in Redis. It rejects until they are listed. */
+  readonly takeOver?: (partition: number) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -148,6 +149,7 @@ export class HostFinder {
   async #searchOnce(store: MetricsStore): Promise<void> {
     const lost = [...this.#searched].flatMap(([partition, known]) => (known.has(store) ? [] : [partition]));
     if (lost.length === 0) return;
+    if (store.kind === 'redis') for (const partition of lost) await this.#options.takeOver?.(partition);
     const found = await this.#search(store, new Set(lost));
     for (const partition of lost) this.#searched.get(partition)?.add(store);
     if (found > 0) this.#options.logger.warn({ found }, 'the log is new; restored hosts from the store');
@@ -168,7 +170,7 @@ export class HostFinder {
       find: (hostId: string, lastMs: number) => Promise<boolean>,
     ) => {
       for (const partition of lost) {
-        const hosts = (await this.#options.sealed?.listHosts(partition, origin)) ?? new Map<string, number>();
+        const hosts = (await this.#options.blocks?.listHosts(partition, origin)) ?? new Map<string, number>();
         const hostIds = [...hosts.keys()];
         await search(
           async (offset, limit) => hostIds.slice(offset, offset + limit),
@@ -230,14 +232,19 @@ export class HostFinder {
   }
 
   /** Restores the time span of a host's samples, even if its sender has already sent newer ones. */
-  async #findSamples(hostId: string, store: PagedStore, lost: ReadonlySet<number>): Promise<boolean> {
-    const { partitions, sealed, clock } = this.#options;
+  async #findSamples(
+    hostId: string,
+    store: MetricsStore & PagedStore,
+    lost: ReadonlySet<number>,
+  ): Promise<boolean> {
+    const { partitions, blocks, clock } = this.#options;
     const partition = partitions.partitionOf(hostId);
     const replica = lost.has(partition) ? partitions.local.get(partition)?.replica : undefined;
     if (replica === undefined || replica.state.forgotten.has(hostId)) return false;
     const knownSinceMs = replica.state.hosts.get(hostId)?.samples?.firstMs ?? Infinity;
     // Only the replica's target also reads the blocks.
-    const target = sealed && replica.targets.soleHistoryOf(hostId)?.target;
+    const hasBlocks = store.kind === 'embedded' || (blocks?.readableOf(partition).length ?? 0) > 0;
+    const target = hasBlocks ? replica.targets.soleHistoryOf(hostId)?.target : undefined;
     const rollups = target?.sampleRollups ?? rollupStoreOf(store);
     const span = await readSpan(target?.samples ?? store, rollups, hostId, knownSinceMs, clock.nowMs());
     if (span === undefined || replica.state.forgotten.has(hostId)) return false;

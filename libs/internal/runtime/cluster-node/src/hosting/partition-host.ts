@@ -43,7 +43,7 @@ export interface PartitionHostOptions extends ReplicaSetOptions {
   /** Returns the shared store to which a local target may switch. */
   readonly nextStore?: (partition: number) => NextStore | undefined;
   /** Returns the cluster-wide settings, before quotas are divided among partitions. */
-  readonly settings: () => PartitionSettings;
+  readonly settings: (logged?: PartitionSettings) => PartitionSettings;
   readonly seriesLimits?: ReplicaOptions['seriesLimits'];
   /** Default: no budget. */
   readonly seriesBudgetBytes?: number;
@@ -162,7 +162,8 @@ export class PartitionHost implements ReplicaHost {
     const { target, otherTarget, logger, clock, retainedMs, hostRetentionMs, logBytesMax, nodeId } =
       this.#options;
     const members = bootstrapMembers(this.#options.founding, partition, nodeId);
-    const settings = (): PartitionSettings => partOf(this.#options.settings(), this.partitions.count);
+    const settings = (logged?: PartitionSettings): PartitionSettings =>
+      partOf(this.#options.settings(logged), this.partitions.count);
     const hosted = await HostedPartition.open(this.#raft, {
       isRejoining: retired.includes(groupIdOf(partition)),
       onChange: () => this.partitions.announce(),

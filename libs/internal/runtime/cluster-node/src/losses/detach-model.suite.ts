@@ -19,6 +19,8 @@ import { expect } from 'vitest';
 import { FormerStorage } from './former-storage.ts';
 import { findLostHistory } from './lost-history.ts';
 
+const NO_BLOCKS = { move: async () => 0, detach: async () => undefined };
+
 const CLUSTERS = ['main', 'second', 'third'];
 const HOSTS = ['a', 'b', 'c'];
 const LIMITS = { newHostsPerHourMax: 100, newSchemasPerHostHourMax: 100 };
@@ -73,7 +75,7 @@ export class DetachModel {
       settings: () => this.#settings,
     });
     const partitions = { replica: () => this.#bench.replica };
-    this.#storage = new FormerStorage({ partitions });
+    this.#storage = new FormerStorage({ partitions, shared: NO_BLOCKS });
   }
 
   async run(): Promise<void> {

@@ -37,6 +37,7 @@ async function open() {
   const replica = bench.replica;
   const storage = new FormerStorage({
     partitions: { replica: () => replica },
+    shared: { move: async () => 0, detach: async () => undefined },
   });
   const detach = async () => {
     const [outcome] = await Promise.all([storage.detach(0), bench.clock.advance(100)]);

@@ -2,16 +2,19 @@
  * Detaches the storage clusters that a partition's hosts were moved away from (decision 0072).
  *
  * 1. A former tier is detached only when it has received its last write, and has no history of its own.
+ *    That includes the blocks in its own bucket.
  * 2. The destination first inherits the gaps of the former tier, and drops the summaries that lack its data.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { Fault } from '@ringwatch/kernel';
+import { compileGlob, Fault } from '@ringwatch/kernel';
 import { clusterOf, type RoutePeriod } from '@ringwatch/partition';
 import { recordMovedHistory, sharesKeys, type PartitionReplica } from '@ringwatch/replica';
+import type { SharedHistory } from '@ringwatch/sealing';
 import { hasHistory } from './stranded-history.ts';
 
 export interface FormerStorageOptions {
   readonly partitions: { replica(partition: number): PartitionReplica };
+  readonly shared: Pick<SharedHistory, 'move' | 'detach'>;
 }
 
 /** A host with a former and its current history tier. */
@@ -34,6 +37,21 @@ export class FormerStorage {
     return { isLeader: true, hostIds: unmoved.map(({ hostId }) => hostId) };
   }
 
+  /** Moves some blocks of the `hosts` that are routed to `cluster`. Repeat it until `blocks` is 0. */
+  async moveBlocks(
+    partition: number,
+    cluster: string,
+    hosts: string,
+  ): Promise<{ isLeader: boolean; blocks: number }> {
+    const { partitions, shared } = this.options;
+    const { isLeading, state } = partitions.replica(partition);
+    if (!isLeading || state.catalogue.folders.length === 0) return { isLeader: isLeading, blocks: 0 };
+    return {
+      isLeader: true,
+      blocks: await shared.move(partition, { cluster, isSelected: compileGlob(hosts) }),
+    };
+  }
+
   /**
    * It is idempotent. @returns the storage clusters that the partition's hosts have left.
    * @throws {Fault} `failed_precondition` (`history_unmoved`), or `unavailable`.
@@ -44,10 +62,12 @@ export class FormerStorage {
     const { state, targets, writer, backfill } = replica;
     await writer.logSettings();
     const { since, periods } = state.routes;
-    if (!targets.isShared || periods.length === 1) return { isLeader: true, clusters: [] };
+    if (!targets.isShared) return { isLeader: true, clusters: [] };
     const reroutings = listReroutings(replica);
     const [unmoved] = await findUnmoved(replica, reroutings);
     if (unmoved !== undefined) throw unmovedFault(unmoved);
+    await this.options.shared.detach(partition);
+    if (periods.length === 1) return { isLeader: true, clusters: [] };
     for (const tier of new Set(reroutings.map(({ to }) => to))) {
       const arrivals = reroutings.filter(({ to }) => to === tier);
       await adoptHistory(replica, tier, arrivals);

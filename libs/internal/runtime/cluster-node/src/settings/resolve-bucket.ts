@@ -4,7 +4,7 @@ import type { BucketDocument, StorageCluster } from '@ringwatch/config-store';
 import type { BucketAddress, S3Address } from '@ringwatch/history-blocks';
 import { toFault } from '@ringwatch/kernel';
 import { storageClusterUrl } from '@ringwatch/metrics-store';
-import { MAIN_CLUSTER } from '@ringwatch/partition';
+import { MAIN_CLUSTER, ownerOfBucket } from '@ringwatch/partition';
 
 /** Stands in for `--redis-url` with the embedded store. A document replaces its server. */
 const URL_WITHOUT_LOGIN = 'redis://localhost';
@@ -42,8 +42,9 @@ function resolveRedis(name: string, cluster: string, environment: BucketEnvironm
   const document = environment.storageCluster(cluster);
   if (document === undefined && (cluster !== MAIN_CLUSTER || redisUrl === undefined))
     return unresolved(name, `its storage cluster is not configured; write storage-clusters/${cluster}`);
-  // A standby has none of the blocks, which would count as lost.
-  const servers = document && { ...document, usesStandby: false };
+  // A configured bucket has the history of other storage clusters too, which a standby would lack.
+  const servers =
+    document && (ownerOfBucket(name) === undefined ? { ...document, usesStandby: false } : document);
   try {
     const url = storageClusterUrl(cluster, servers, { url: redisUrl ?? URL_WITHOUT_LOGIN, credentialsDir });
     return { kind: 'redis', name, url, prefix: document?.prefix };

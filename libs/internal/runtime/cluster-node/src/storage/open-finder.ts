@@ -13,7 +13,7 @@ import type { StorageOptions } from './storage-options.ts';
 const SEARCH_FILE = 'host-search';
 
 interface FinderParts extends Pick<HostFinderOptions, 'partitions' | 'writes' | 'restartedAtMs'> {
-  readonly stores: Pick<OpenedStores, 'current' | 'clusters'>;
+  readonly stores: Pick<OpenedStores, 'current' | 'clusters' | 'blocks' | 'shared'>;
   /** A migration adds the hosts itself, with their reports in order. */
   readonly isMigrating: () => boolean;
 }
@@ -26,7 +26,7 @@ export async function recordNewLog({ config, membership }: StorageOptions): Prom
 
 export function openFinder(parts: FinderParts, { config, clock, logger }: StorageOptions): HostFinder {
   const { partitions, isMigrating } = parts;
-  const { current, clusters } = parts.stores;
+  const { current, clusters, blocks, shared } = parts.stores;
   const listStores = (): readonly MetricsStore[] => {
     const { store } = current();
     if (clusters === undefined || store.kind === 'embedded') return [store];
@@ -38,9 +38,8 @@ export function openFinder(parts: FinderParts, { config, clock, logger }: Storag
   return new HostFinder({
     ...parts,
     stores: () => (isMigrating() ? [] : listStores()),
-    get sealed() {
-      return current().sealed;
-    },
+    blocks,
+    takeOver: (partition) => shared.takeOver(partition),
     isNewCluster: existsSync(path),
     onSearched: () => rm(path, { force: true }),
     clock,

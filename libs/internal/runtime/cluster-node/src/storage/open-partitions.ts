@@ -1,4 +1,5 @@
 /** Opens the broker's store, its log and its Raft groups, and applies their logs. */
+import { SINCE_VERSION } from '@ringwatch/cluster';
 import { statfs } from 'node:fs/promises';
 import { xxh32 } from '@ringwatch/hash-ring';
 import {
@@ -143,8 +144,14 @@ export async function openPartitions(options: StorageOptions): Promise<OpenedPar
       pastRetentionsOf: (hostId) => retention.pastOf(hostId),
       seriesLimits: () => settings.current.limits,
       onSampleConflict: options.onSampleConflict,
-      settings: () =>
-        migrationSettings(partitionSettings(settings, storeSwitch.phase), control.state.members.values()),
+      settings: (logged) => {
+        const { clusterVersion, members } = control.state;
+        // Until its servers have responded, a storage cluster stays as the log has it.
+        const seals = (cluster: string): boolean =>
+          clusterVersion >= SINCE_VERSION.ownBuckets &&
+          (clusters?.canSeal(cluster) ?? logged?.storage?.sealing?.includes(cluster) ?? false);
+        return migrationSettings(partitionSettings(settings, storeSwitch.phase, seals), members.values());
+      },
       onFailed: membership.guard.checkFault,
       onReplica: stores.attach,
     });

@@ -2,6 +2,7 @@
 import { MAIN_STORAGE_KEY, type BucketDocument } from '@ringwatch/config-store';
 import { systemClock } from '@ringwatch/kernel/system';
 import { ReadFailureLog, type StorageClusters } from '@ringwatch/metrics-store';
+import { ownerOfBucket } from '@ringwatch/partition';
 import type { PartitionReplica, Target } from '@ringwatch/replica';
 import {
   buildTarget,
@@ -153,7 +154,10 @@ function openBuckets(
     logger,
     windowSeconds: config.historyWindowSeconds,
     workerUrl: workerUrls.block,
-    documentOf: (bucket) => settings.bucket(bucket),
+    documentOf: (bucket) => {
+      const storageCluster = ownerOfBucket(bucket);
+      return storageCluster === undefined ? settings.bucket(bucket) : { kind: 'redis', storageCluster };
+    },
     addressOf: ({ bucket, document }) => resolveBucket(bucket, document as BucketDocument, environment),
   });
 }

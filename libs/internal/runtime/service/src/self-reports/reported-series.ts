@@ -15,7 +15,7 @@ const AGGREGATED_LABELS: ReadonlySet<string> = new Set(['route', 'method', 'clie
 
 /** By metric name: the label values that may be absent at startup. */
 export const LABEL_VALUES: Readonly<Record<string, LabelValues>> = {
-  ringwatch_capacity_used_ratio: { limit: ['store', 'log', 'head', 'series', 'cpu', 'disk'] },
+  ringwatch_capacity_used_ratio: { limit: ['store', 'log', 'head', 'series', 'cpu', 'disk', 'redis'] },
   ringwatch_client_limit_used_ratio: {
     limit: ['reportsPerSecond', 'samplesPerSecond', 'newHostsPerHour', 'queries', 'viewers'],
   },

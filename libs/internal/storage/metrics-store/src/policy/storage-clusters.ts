@@ -3,6 +3,7 @@ import { Semaphore } from '@ringwatch/kernel';
 import { clusterOf, MAIN_CLUSTER } from '@ringwatch/partition';
 import type { ServerInfo } from '@ringwatch/redis-client';
 import type { MetricsStore } from '../metrics-store.ts';
+import { canSeal } from '../redis/redis-fitness.ts';
 import { ConfiguredStore, type ConfiguredStoreOptions } from './configured-store.ts';
 
 /** Limit on concurrent writes to a Redis tier. With fewer, the broker and Redis wait for each other. */
@@ -22,6 +23,7 @@ export interface ClusterServers {
 
 export class StorageClusters {
   readonly #open = new Map<string, OpenTier<ConfiguredStore>>();
+  readonly #canSeal = new Map<string, boolean>();
 
   constructor(private readonly options: Omit<ConfiguredStoreOptions, 'cluster' | 'isPacked'>) {}
 
@@ -41,6 +43,11 @@ export class StorageClusters {
     return this.#open.values().find(({ store }) => store.refusal !== undefined)?.store.refusal;
   }
 
+  /** The verdict of the last {@link readServers} that reached the cluster. Undefined before that. */
+  canSeal(cluster: string): boolean | undefined {
+    return this.#canSeal.get(cluster);
+  }
+
   /** Reads INFO from the primaries of each open cluster. A cluster that was deconfigured is skipped. */
   readServers(): Promise<readonly ClusterServers[]> {
     const { settings } = this.options;
@@ -49,6 +56,7 @@ export class StorageClusters {
     );
     const reads = configured.map(async ([cluster, { store }]) => {
       const servers = await store.readServers().catch(() => undefined);
+      if (servers !== undefined) this.#canSeal.set(cluster, canSeal(servers));
       return { cluster, servers };
     });
     return Promise.all(reads);

@@ -6,13 +6,18 @@
  */
 import { assert, Fault, sleep } from '@ringwatch/kernel';
 import type { Hours } from '@ringwatch/metrics';
-import { redisFault, scriptCommand, type KeyedCommand } from '@ringwatch/redis-client';
+import {
+  readServerInfo,
+  redisFault,
+  scriptCommand,
+  type KeyedCommand,
+  type PrimaryFacts,
+} from '@ringwatch/redis-client';
 import type { LogPosition } from '@ringwatch/redis-keyspace';
 import { COPY_ROLLUP, copyRollupCall } from '@ringwatch/redis-keyspace/internal';
 import { DAY_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples';
 import { mergeRollups } from '../summaries/copy-rollups.ts';
 import type { SummaryWrite } from '../summaries/summary-values.ts';
-import { parsePrimaryFacts, type PrimaryFacts } from './destination-checks.ts';
 import type { RedisLink } from './redis-link.ts';
 import { RedisSummaries } from './redis-summaries.ts';
 
@@ -21,7 +26,6 @@ const RECEIPT_MS = ROLLUP_RETENTION_MS + DAY_MS;
 /** Redis syncs its append-only file within this time, and replicas acknowledge once a second. */
 const SYNC_MS = 2_000;
 const REPLICATION_CHECKS_MAX = 10;
-const INFO_REFUSED = /^(NOPERM|ERR unknown command)/;
 
 /** The receipt lies in the watermark key that follows those of the cluster's partitions. */
 export interface ReceiptOwner {
@@ -117,9 +121,7 @@ function fieldOf({ clusterId }: ReceiptOwner): string {
 }
 
 async function readFacts(primary: Primary): Promise<PrimaryFacts> {
-  const info = await primary.call('info').catch((error: Error) => {
-    if (INFO_REFUSED.test(error.message)) return '';
-    throw redisFault(error);
-  });
-  return parsePrimaryFacts(String(info));
+  const info = await readServerInfo(primary).catch((error: unknown) => Promise.reject(redisFault(error)));
+  const { id: _id, version: _version, isClusterNode: _mode, fullness: _fullness, ...facts } = info;
+  return facts;
 }

@@ -20,9 +20,8 @@ import {
 } from '@ringwatch/redis-client';
 import { DEFAULT_RETENTION, lifetimeMsOf, type Keyspace } from '@ringwatch/redis-keyspace';
 import type { StoreIdentity } from '../metrics-store.ts';
+import { checkFitness } from './redis-fitness.ts';
 
-/** Warn when a server uses this fraction of its `maxmemory`, because it will soon reject writes. */
-const FULLNESS_MAX = 0.9;
 const WATERMARK_LIFETIME_MS = lifetimeMsOf('watermark', DEFAULT_RETENTION) as number;
 /**
  * A script with two writes enters the append-only file as a transaction, as the data does. Some servers drop
@@ -176,18 +175,10 @@ export class RedisState {
   }
 }
 
+/** Missing persistence impairs no running server, so only the health checks report it. */
 function caveatOf(infos: readonly ServerInfo[]): string | undefined {
-  const policies = infos.map(({ evictionPolicy = 'noeviction' }) => evictionPolicy);
-  const dropping = policies.find((name) => name !== 'noeviction');
-  if (dropping !== undefined)
-    return `redis may drop reports: its maxmemory-policy is ${dropping}, and must be noeviction`;
-  const fullness = Math.max(...infos.map((info) => info.fullness ?? 0));
-  if (fullness < FULLNESS_MAX) return undefined;
-  const percent = Math.round(fullness * 100);
-  return (
-    `redis has ${percent} % of its maxmemory in use, and will reject reports when it is full; ` +
-    'raise maxmemory, or shorten the retention and run ringwatch retention apply'
-  );
+  const finding = checkFitness(infos).find(({ check, isFailure }) => isFailure && check !== 'persistence');
+  return finding && `redis: ${finding.detail}`;
 }
 
 function indexOf([error, text]: RedisReply): number {

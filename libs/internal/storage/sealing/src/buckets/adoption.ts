@@ -40,7 +40,8 @@ export async function adoptFolders(writer: PartitionWriter, adoption: Adoption):
   if (unfit !== undefined) {
     const detail =
       `cannot adopt the bucket "${bucket}": ${unfit.id} needs ${unfit.partitionCount} partitions, ` +
-      `and this cluster has ${partitionCount}; restore a backup instead, and delete those folders`;
+      `and this cluster has ${partitionCount}; start a new cluster with ${unfit.partitionCount} in ` +
+      '--partitions (RINGWATCH_PARTITIONS), or restore a backup instead, and delete those folders';
     throw new Fault('failed_precondition', detail);
   }
   await writer.followDocument(location);
@@ -90,7 +91,7 @@ export async function releaseFolders(writer: PartitionWriter, bucket: string): P
   for (const folder of writer.state.catalogue.folders) {
     if (folder.bucket !== bucket || writer.isRouted(folder)) continue;
     released.push(...writer.writerOf(folder.id).blocksOf());
-    await writer.claim.commit({ kind: 'drop', id: folder.id });
+    await writer.forget(folder.id);
   }
   return released;
 }

@@ -20,7 +20,7 @@ interface Share {
 
 interface LocalBlocks {
   readonly history: SealedHistory;
-  dropHosts(block: LiveBlock, hostIds: readonly string[]): Promise<void>;
+  dropHosts(block: LiveBlock, hostIds: readonly string[]): Promise<unknown>;
 }
 
 export class BlockUploader implements HistorySupply {

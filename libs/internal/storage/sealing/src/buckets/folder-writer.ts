@@ -181,8 +181,10 @@ export class FolderWriter implements CompactedHistory {
     await this.#minutes.build();
   }
 
-  async deleteRetired(): Promise<void> {
-    const deleted = this.folder.retired.filter((name) => this.isReleased(name)).slice(0, NAMES_PER_ENTRY);
+  /** @param isUrgent ends the wait of invariant 3, so a slow read may report a gap. */
+  async deleteRetired(isUrgent = false): Promise<void> {
+    const due = this.folder.retired.filter((name) => isUrgent || this.isReleased(name));
+    const deleted = due.slice(0, NAMES_PER_ENTRY);
     if (deleted.length === 0) return;
     if ((await this.#listOwned()) === undefined)
       throw new Fault('unavailable', `another cluster has adopted the folder ${this.id}`);

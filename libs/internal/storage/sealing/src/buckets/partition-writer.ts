@@ -69,6 +69,18 @@ export class PartitionWriter {
     return this.writerOf(id);
   }
 
+  /** Removes a folder from the catalogue. Its objects stay. */
+  async forget(id: string): Promise<void> {
+    await this.claim.commit({ kind: 'drop', id });
+    this.#writers.delete(id);
+  }
+
+  /** Records that a folder is now at `location`. */
+  async relocate(id: string, location: BucketLocation): Promise<void> {
+    await this.claim.commit({ kind: 'change', id, fields: location });
+    this.#writers.delete(id);
+  }
+
   /** A changed document applies to the folders that are complete at its location. The others stay. */
   async followDocument(location: BucketLocation): Promise<void> {
     const { probes } = this.context;
@@ -79,8 +91,7 @@ export class PartitionWriter {
       const names = new Set(objects.map(({ name }) => name));
       if (!liveBlocksOf(folder).every(({ name, corruption }) => names.has(name) || corruption !== undefined))
         continue;
-      await this.claim.commit({ kind: 'change', id: folder.id, fields: location });
-      this.#writers.delete(folder.id);
+      await this.relocate(folder.id, location);
     }
   }
 

@@ -12,15 +12,17 @@ import {
   type LiveBlock,
 } from '@ringwatch/history-blocks';
 import { Fault, Semaphore, toFault, wallMsOf } from '@ringwatch/kernel';
-import type { BucketFolder } from '@ringwatch/partition';
+import { ownBucketOf, ownerOfBucket, type BucketFolder } from '@ringwatch/partition';
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples';
 import type { CatalogueReplica } from '../replica-ports.ts';
 import { JobThread } from '../jobs/job-thread.ts';
 import { adoptFolders, releaseFolders } from './adoption.ts';
+import { detachBuckets, moveBlocks, type BlockMove } from './block-mover.ts';
 import { BucketProbes, type BucketLocation } from './bucket-probes.ts';
 import { Claim } from './claim.ts';
 import { liveBlocksOf } from './folder-blocks.ts';
 import type { HistorySupply, PartitionPass } from './history-supply.ts';
+import { awaitsAdoption, followOwnBucket, isUnsettled } from './own-buckets.ts';
 import { OwnerChallenges } from './owner-challenges.ts';
 import { locate, PartitionWriter, type SharedImport } from './partition-writer.ts';
 import type { SharedContext } from './shared-context.ts';
@@ -107,16 +109,19 @@ export class SharedHistory {
       const current = replica.state.catalogue.folders;
       if (current === folders) return;
       if (hasNewLifetimes(folders, current)) replica.reader.revisions.adopted();
-      const released = folders
-        .filter(({ id }) => !current.some((one) => one.id === id))
-        .flatMap(liveBlocksOf);
+      const released = folders.filter(({ id }) => !current.some((one) => one.id === id));
+      const adopted = current.filter(
+        ({ id, bucket, owner }) =>
+          ownerOfBucket(bucket) !== undefined && folders.some((one) => one.id === id && one.owner !== owner),
+      );
+      const changed = [...released, ...adopted].flatMap(liveBlocksOf);
       follow();
-      if (released.length === 0) return;
-      // Caches and summaries still have the history of the released blocks.
-      replica.backfill.adopted(listRawHours(released)).catch((error: unknown) => {
+      if (changed.length === 0) return;
+      // Caches and summaries still have the history from before the change.
+      replica.backfill.adopted(listRawHours(changed)).catch((error: unknown) => {
         logger.warn(
           { partition, error: toFault(error).message },
-          'cannot remove the summaries of released blocks',
+          'cannot remove the summaries of released or adopted blocks',
         );
       });
     });
@@ -184,6 +189,28 @@ export class SharedHistory {
     return this.#asLeader(partition, (writer) => releaseFolders(writer, bucket));
   }
 
+  /** See `moveBlocks`. */
+  move(partition: number, move: BlockMove): Promise<number> {
+    return this.#asLeader(partition, (writer) => moveBlocks(writer, move));
+  }
+
+  /** See `detachBuckets`. */
+  async detach(partition: number): Promise<void> {
+    if (this.options.history.usesBuckets(partition)) await this.#asLeader(partition, detachBuckets);
+  }
+
+  /** Resolves if the partition lists all blocks of its storage clusters. A leader adopts the missing ones. */
+  async takeOver(partition: number): Promise<void> {
+    const replica = this.options.history.replicaOf(partition) as CatalogueReplica;
+    for (const bucket of replica.state.routes.clusters.map(ownBucketOf)) {
+      this.#context.probes.expire();
+      if (!(await awaitsAdoption(this.#context, partition, bucket))) continue;
+      if (!replica.isLeading || (await isUnsettled(replica, bucket)))
+        throw new Fault('unavailable', `partition ${partition} has not adopted its history blocks; retry`);
+      await this.adopt(partition, bucket, true);
+    }
+  }
+
   /** Makes the next pass rewrite the blocks that have deleted rows. @returns their number. */
   rewriteDeleted(): number {
     const blocks = this.ledBlocks.filter(
@@ -220,9 +247,14 @@ export class SharedHistory {
       const status = statuses.getOrInsertComputed(bucket, () => ({ problem: undefined, unadopted: 0 }));
       return status;
     };
+    const { routes, catalogue } = replica.state;
+    const buckets = new Set([...routes.buckets, ...catalogue.folders.map(({ bucket }) => bucket)]);
+    const skipped = new Set<string>();
+    for (const bucket of buckets) if (await isUnsettled(replica, bucket)) skipped.add(bucket);
     const failed = new Set<string>();
     const record = async <T>(bucket: string, work: () => Promise<T>): Promise<T | undefined> => {
       const status = statusOf(bucket);
+      if (skipped.has(bucket)) return undefined;
       try {
         return await work();
       } catch (error) {
@@ -235,6 +267,9 @@ export class SharedHistory {
     };
     const attempt: PartitionPass['attempt'] = async (bucket, work) =>
       failed.has(bucket) ? undefined : record(bucket, work);
+    if (writer !== undefined)
+      for (const bucket of buckets)
+        await record(bucket, () => followOwnBucket(writer, bucket, this.#challenges));
     for (const bucket of replica.state.routes.buckets) {
       const found = (await record(bucket, async () => context.probes.check(locate(context, bucket)))) ?? [];
       const own = found.filter((folder) => folder.partition % this.#turns.length === partition);

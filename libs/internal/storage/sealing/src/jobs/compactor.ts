@@ -132,14 +132,15 @@ export class Compactor {
     await history.deleteRetired();
   }
 
-  /** Rewrites a block without the hosts whose rows a shared bucket has. */
-  async dropHosts(block: LiveBlock, hostIds: readonly string[]): Promise<void> {
+  /** Rewrites a block without the hosts whose rows a shared bucket has. @returns false if it is corrupt. */
+  async dropHosts(block: LiveBlock, hostIds: readonly string[]): Promise<boolean> {
     const { history, run } = this.context;
     const rest = { ...block, tombstones: [...block.tombstones, { hostIds }] };
     const { blocks, corrupt } = await run({ kind: 'merge', inputs: [rest] }, 0);
     if (corrupt.size === 0)
       await history.commit(block.partition, { kind: 'merge', inputs: [block], outputs: blocks });
     await history.deleteRetired();
+    return corrupt.size === 0;
   }
 
   /** Ends the wait of blocks with tombstones for their rewrite. */

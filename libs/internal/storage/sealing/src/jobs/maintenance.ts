@@ -194,7 +194,7 @@ export class Maintenance {
   }
 
   /** No pass may be running. */
-  dropHosts(block: LiveBlock, hostIds: readonly string[]): Promise<void> {
+  dropHosts(block: LiveBlock, hostIds: readonly string[]): Promise<unknown> {
     return this.#compactor.dropHosts(block, hostIds);
   }
 

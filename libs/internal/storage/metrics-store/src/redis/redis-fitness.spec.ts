@@ -1,8 +1,10 @@
+import { readServerInfo } from '@ringwatch/redis-client';
 import { expect, test } from 'vitest';
-import { checkDestination, compareDestination, parsePrimaryFacts } from './destination-checks.ts';
+import { checkFitness, compareDestination } from './redis-fitness.ts';
 
 const SOUND = ['used_memory:100', 'maxmemory:1000', 'maxmemory_policy:noeviction', 'aof_enabled:1'];
-const parse = (...lines: string[]) => parsePrimaryFacts([...SOUND, ...lines].join('\r\n'));
+const read = (text: string) => readServerInfo({ call: async () => text });
+const parse = (...lines: string[]) => read([...SOUND, ...lines].join('\r\n'));
 
 test.each([
   [['used_memory:401'], 'capacity', true],
@@ -12,26 +14,26 @@ test.each([
   [['aof_enabled:0', 'connected_slaves:1'], 'persistence', false],
   [['aof_last_write_status:err'], 'persistence', true],
   [['maxmemory_policy:volatile-lru'], 'eviction', true],
-])('one primary with %j causes a finding of %s', (lines, check, isFailure) => {
-  expect(checkDestination([parse(), parse(...lines)], 1_000)).toMatchObject([{ check, isFailure }]);
+])('one primary with %j causes a finding of %s', async (lines, check, isFailure) => {
+  expect(checkFitness([await parse(), await parse(...lines)], 1_000)).toMatchObject([{ check, isFailure }]);
 });
 
-test('a server that refuses INFO causes only warnings', () => {
-  expect(checkDestination([parsePrimaryFacts('')], 1e12).map(({ isFailure }) => isFailure)).toEqual([
+test('a server that refuses INFO causes only warnings', async () => {
+  expect(checkFitness([await read('')], 1e12).map(({ isFailure }) => isFailure)).toEqual([
     false,
     false,
     false,
   ]);
 });
 
-test('the slowest online replica sets the replicated offset', () => {
+test('the slowest online replica sets the replicated offset', async () => {
   const replicas = ['online,offset=9', 'online,offset=7', 'wait_bgsave,offset=0'].map(
     (state, i) => `slave${i}:ip=::1,port=1,state=${state},lag=0`,
   );
-  expect(parse(...replicas).replicatedOffset).toBe(7);
+  expect((await parse(...replicas)).replicatedOffset).toBe(7);
 });
 
-test('a move between servers fails only the checks that make the history less safe', () => {
+test('a move between servers fails only the checks that make the history less safe', async () => {
   const safe = {
     usedBytes: 1,
     limitBytes: 100,
