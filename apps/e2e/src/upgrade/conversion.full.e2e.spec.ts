@@ -38,6 +38,7 @@ const MIB = 2 ** 20;
 
 interface Upgraded extends Fixture {
   readonly release: string;
+  readonly server: Server | undefined;
   /** The data folder of the broker that the test observes. */
   readonly dataDir: string;
   readonly added: FleetModel | undefined;
@@ -75,7 +76,9 @@ function skipDowntime({ stoppedAtMs }: Fixture) {
 }
 
 /** Adds history that stays in windows, because no block fits on its disk. Returns the size of the store. */
-async function addWindows(fixture: Fixture & { readonly release: string; readonly added: FleetModel }) {
+async function addWindows(
+  fixture: Fixture & Pick<Upgraded, 'release' | 'server'> & { readonly added: FleetModel },
+) {
   const dataDir = join(fixture.data, 'broker');
   const disk = new SmallDisk(join(dataDir, 'store', 'blocks'), 1);
   try {
@@ -108,7 +111,8 @@ async function expectWhole(system: Launched, upgraded: Omit<Upgraded, 'dataDir' 
   }
   if (version8 !== undefined) {
     await expectLongSeries(broker, version8);
-    for (const hours of [ARCHIVED_HOURS, BUILT_HOURS]) await expectRollups(broker, hours);
+    await expectRollups(broker, ARCHIVED_HOURS);
+    await expectRollups(broker, BUILT_HOURS, upgraded.server === undefined ? false : 'unknown');
   }
   if (added === undefined) return;
   await BrokerReader.with({ grpc: grpcOf(system) }, async (reader) => {

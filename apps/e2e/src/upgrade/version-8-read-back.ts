@@ -30,11 +30,12 @@ export async function expectLongSeries(broker: BrokerQueries, { long }: Version8
 /**
  * A broker serves every hour from rollups, with the results of the samples that were written.
  * @param precedesBlocks whether the partition has later blocks. Rollups then replace no stored samples.
+ * It is unknown while Redis converts.
  */
 export async function expectRollups(
   broker: BrokerQueries,
   rolledUp: series.RolledUpHours,
-  precedesBlocks = false,
+  precedesBlocks: boolean | 'unknown' = false,
 ): Promise<void> {
   const { name, start, hours } = rolledUp;
   const range = { startMs: (start + HOUR) * 1_000, endMs: (start + hours * HOUR) * 1_000 };
@@ -65,7 +66,7 @@ export async function expectRollups(
         tiers: { rollupHours: number; blocks: number };
       };
       // Sealed samples serve their hours until they expire.
-      if (rolledUp === series.BUILT_HOURS && tiers.blocks > 0) continue;
+      if (rolledUp === series.BUILT_HOURS && (tiers.blocks > 0 || precedesBlocks === 'unknown')) continue;
       expect(tiers.rollupHours > 0, `whether rollups serve ${expression}`).toBe(!precedesBlocks);
     }
   }
