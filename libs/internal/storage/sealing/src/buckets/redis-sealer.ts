@@ -51,7 +51,8 @@ interface Batch {
 /** The result of a sweep, and the condition for the next one. */
 interface Outcome {
   readonly end: number;
-  readonly routesIndex: number;
+  /** Changes with the bucket of any host. */
+  readonly routing: string;
   readonly appliedIndex: number;
   readonly repeatAtMs: number;
   readonly waitingFrom: number;
@@ -69,18 +70,18 @@ export class RedisSealer implements HistorySupply {
     const end = floorTo(settledUntilMs(wallMsOf(clock)) / 1_000, context.windowSeconds);
     if (writer === undefined || routes.buckets.length === 0 || catalogue.unsealedFrom >= end) return Infinity;
     const last = this.#outcomes.get(writer);
-    const isRepeat = last?.end === end && last.routesIndex === routes.since;
+    const routing = [routes.since, ...routes.sealing].join();
+    const isRepeat = last?.end === end && last.routing === routing;
     if (isRepeat && (replica.flush.flushed < last.appliedIndex || clock.monotonicMs() < last.repeatAtMs))
       return catalogue.unsealedFrom || last.waitingFrom;
     const before = catalogue.unsealedFrom;
     const { appliedIndex } = replica.state;
-    const routesIndex = routes.since;
     const until = await this.#sweep(pass, writer, end);
     // The age of the oldest window is unknown until a sweep has succeeded.
     const waitingFrom = catalogue.unsealedFrom || end - context.windowSeconds;
     const repeatAtMs = isRepeat && until === before ? clock.monotonicMs() + REPEAT_MS : 0;
     if (until !== undefined)
-      this.#outcomes.set(writer, { end, routesIndex, appliedIndex, repeatAtMs, waitingFrom });
+      this.#outcomes.set(writer, { end, routing, appliedIndex, repeatAtMs, waitingFrom });
     return waitingFrom < end ? waitingFrom : Infinity;
   }
 
