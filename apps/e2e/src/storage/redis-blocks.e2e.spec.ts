@@ -5,7 +5,6 @@ import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { askRedis, startRedisCluster } from '../../../../tools/services/index.mjs';
 import { ready } from '../chaos/clusters.ts';
 import { addressesOf } from '../chaos/configuration.ts';
-import { required } from '../prometheus/reference-programs.ts';
 import { expireRawReports, listKeys } from './redis-keys.ts';
 import { openRedis, readWarnings, SealingSystem, WAIT } from './sealing-system.ts';
 
@@ -97,7 +96,8 @@ test('a cluster with other partitions names the remedy, and changes no block', F
 });
 
 test('kills of a broker and of a primary during a conversion lose nothing', FULL, async () => {
-  const redis = await required(startRedisCluster({ args: ['--appendonly', 'yes'] }));
+  const redis = await startRedisCluster({ args: ['--appendonly', 'yes'] });
+  if (redis.reason !== undefined) throw new Error(redis.reason);
   onTestFinished(() => redis.stop());
   const system = await SealingSystem.start(redis.url, 3);
   const findPieces = async () => Promise.all(redis.servers.map((server) => listKeys(server, 'block-piece')));

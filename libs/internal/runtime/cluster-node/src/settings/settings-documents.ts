@@ -15,7 +15,6 @@ import {
   hashOf,
   type ConfigDocument,
   type ConfigReader,
-  type Family,
   type FamilyValue,
 } from '@ringwatch/config-store';
 import { familyOfId, idOf } from '@ringwatch/config-store/internal';
@@ -102,7 +101,7 @@ export class SettingsDocuments {
     if (this.#applied === undefined) return documents;
     const inForce = Array.from(this.#inForce.values(), ({ id, version, text }): ConfigDocument => {
       const hash = text === undefined ? '' : hashOf(text);
-      return { family: familyOfId(id) as Family, key: keyOfId(id), version, text, hash, atMs: 0 };
+      return { family: familyOfId(id), key: keyOfId(id), version, text, hash, atMs: 0 };
     });
     return [...documents.filter(({ family }) => !isSettingsFamily(family)), ...inForce];
   }
