@@ -4,7 +4,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { test } from 'vitest';
 import { appMain, ROOT } from '../system.ts';
 import { listFindings, readReadmes, SERVERS, startSystem, STORES, tryExamples, WAIT } from './app-readmes.ts';
 
@@ -17,9 +17,12 @@ function linkPrograms(): string {
   return folder;
 }
 
-test.concurrent.each(STORES)('the READMEs form one system on %s, which follows changes', async (stores) => {
-  const readmes = readReadmes(join(ROOT, 'apps'));
-  await using system = await startSystem(readmes, stores, linkPrograms());
-  expect(await tryExamples(readmes, system)).toEqual([2, 2, 1]);
-  await expect.poll(() => listFindings(system), WAIT).toEqual([]);
-});
+test.concurrent.for(STORES)(
+  'the READMEs form one system on %s, which follows changes',
+  async (stores, { expect }) => {
+    const readmes = readReadmes(join(ROOT, 'apps'));
+    await using system = await startSystem(readmes, stores, linkPrograms());
+    expect(await tryExamples(readmes, system)).toEqual([2, 2, 1]);
+    await expect.poll(() => listFindings(system), WAIT).toEqual([]);
+  },
+);
