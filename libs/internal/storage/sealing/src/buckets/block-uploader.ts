@@ -53,6 +53,7 @@ export class BlockUploader implements HistorySupply {
 
   async #moveBlock(pass: PartitionPass, block: LiveBlock): Promise<boolean> {
     const shares = await this.#findShares(block);
+    if (shares.length > 0) pass.onBacklog(block.startMs / 1_000);
     const moved: Share[] = [];
     for (const share of shares) {
       const work = (): Promise<boolean> =>

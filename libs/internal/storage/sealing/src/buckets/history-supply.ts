@@ -12,6 +12,8 @@ export interface PartitionPass {
   readonly writer: PartitionWriter | undefined;
   /** Runs work on a bucket, and records its fault. @returns undefined if it has failed in this pass. */
   readonly attempt: <T>(bucket: string, work: () => Promise<T>) => Promise<T | undefined>;
+  /** Announces work on the data from `time` on, in Unix seconds, because a pass can take hours. */
+  readonly onBacklog: (time: number) => void;
 }
 
 export interface HistorySupply {

@@ -76,9 +76,11 @@ export class RedisSealer implements HistorySupply {
       return catalogue.unsealedFrom || last.waitingFrom;
     const before = catalogue.unsealedFrom;
     const { appliedIndex } = replica.state;
-    const until = await this.#sweep(pass, writer, end);
     // The age of the oldest window is unknown until a sweep has succeeded.
-    const waitingFrom = catalogue.unsealedFrom || end - context.windowSeconds;
+    const findOldest = (): number => catalogue.unsealedFrom || end - context.windowSeconds;
+    pass.onBacklog(findOldest());
+    const until = await this.#sweep(pass, writer, end);
+    const waitingFrom = findOldest();
     const repeatAtMs = isRepeat && until === before ? clock.monotonicMs() + REPEAT_MS : 0;
     if (until !== undefined)
       this.#outcomes.set(writer, { end, routing, appliedIndex, repeatAtMs, waitingFrom });

@@ -49,7 +49,7 @@ export interface BucketStatus {
 export class SharedHistory {
   /** By the name of each bucket in use: its state in the latest pass. */
   statuses: ReadonlyMap<string, Readonly<BucketStatus>> = new Map();
-  /** How much settled history waited for a bucket after the latest pass. */
+  /** How much settled history waits for a bucket. It falls only at the end of a pass. */
   backlogSeconds = 0;
   readonly #context: SharedContext;
   readonly #challenges: OwnerChallenges;
@@ -171,7 +171,7 @@ export class SharedHistory {
     }
     this.statuses = statuses;
     this.#warnOfVersioning();
-    this.backlogSeconds = Math.max(0, settledUntilMs(wallMsOf(history.clock)) / 1_000 - waitingFrom);
+    this.backlogSeconds = this.#secondsSettledSince(waitingFrom);
     await this.#thread?.release();
   }
 
@@ -278,13 +278,21 @@ export class SharedHistory {
       );
       if (writer !== undefined) statusOf(bucket).unadopted += unknown.length;
     }
-    const waitingFrom = await this.options.supply.transfer({ context, partition, replica, writer, attempt });
+    const onBacklog = (time: number): void => {
+      this.backlogSeconds = Math.max(this.backlogSeconds, this.#secondsSettledSince(time));
+    };
+    const pass = { context, partition, replica, writer, attempt, onBacklog };
+    const waitingFrom = await this.options.supply.transfer(pass);
     for (const folder of replica.state.catalogue.folders) {
       if (writer === undefined) await record(folder.bucket, () => context.probes.check(folder));
       else await record(folder.bucket, () => writer.maintain(folder));
       if (writer !== undefined && folder.owner !== context.clusterId) statusOf(folder.bucket).unadopted++;
     }
     return waitingFrom;
+  }
+
+  #secondsSettledSince(time: number): number {
+    return Math.max(0, settledUntilMs(wallMsOf(this.options.history.clock)) / 1_000 - time);
   }
 
   #inTurn<T>(partition: number, work: () => Promise<T>): Promise<T> {

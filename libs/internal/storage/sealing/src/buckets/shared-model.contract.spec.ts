@@ -143,6 +143,25 @@ async function checkEnd(model: Model) {
   expect(model.leader.shared.statuses.get('first')).toEqual({ problem: undefined, unadopted: 0 });
 }
 
+async function observeBacklog(store: Store) {
+  const group = new ReplicaGroup(1, store === 'redis' && redis.available ? redis.url : undefined);
+  const backlogs: number[] = [];
+  group.proposeChange = async (entry) => {
+    const index = group.append(entry);
+    if (group.leader.shared.ledBlocks.length > 0) backlogs.push(group.leader.shared.backlogSeconds);
+    return index;
+  };
+  await group.start();
+  try {
+    for (let i = 0; i < 4; i++) await group.write(5);
+    group.now += 3 * HOUR;
+    await group.maintain(2);
+    return { during: backlogs[0], after: group.leader.shared.backlogSeconds };
+  } finally {
+    await group.close();
+  }
+}
+
 const BUGS: Record<Store, Record<string, () => unknown>> = {
   embedded: {
     'a follower drops rows that the bucket lacks': () =>
@@ -187,6 +206,12 @@ for (const store of ['embedded', 'redis'] as const) {
         await expect(runModel(store, seed)).resolves.toBeUndefined();
       },
     );
+
+    test('the backlog is not 0 while the first pass is running', async () => {
+      const { during, after } = await observeBacklog(store);
+      expect(during).toBeGreaterThan(0);
+      expect(after).toBe(0);
+    });
 
     test.each(Object.entries(BUGS[store]))(
       'the model finds the planted bug: %s',
