@@ -23,6 +23,9 @@
  *   --queried-only       Only the host of the host page has the series that the other rows do not read
  *   --irregular          Adds restarts, gaps, jitter in the timestamps, and dips of the iowait counters
  *   --redis              Stores the history in Redis
+ *   --embedded           With --redis, compares with the embedded store
+ *   --converted CHECKOUT With --redis, an earlier release stores the history. The rows start as soon as this
+ *                        checkout has converted it
  *   --brokers 1          Further brokers join before the rows
  *   --victoria           Compares with VictoriaMetrics
  *   --prometheus         Compares with Prometheus
@@ -50,7 +53,7 @@ import * as pages from './fleet-history/pages.ts';
 import { openPrometheus } from './fleet-history/prometheus.ts';
 import { measureRule } from './fleet-history/rule-latency.ts';
 import { serve, type ServedSystem } from './fleet-history/served-system.ts';
-import { prepareFolder } from './fleet-history/stages.ts';
+import { prepareFolder, prepareLoaded, type Subject } from './fleet-history/stages.ts';
 import { sumBlockBytes } from './fleet-history/system.ts';
 import { openVictoria } from './fleet-history/victoria.ts';
 
@@ -90,6 +93,8 @@ const { values: flags } = parseArgs({
     'queried-only': { type: 'boolean', default: false },
     irregular: { type: 'boolean', default: false },
     redis: { type: 'boolean', default: false },
+    embedded: { type: 'boolean', default: false },
+    converted: { type: 'string' },
     brokers: { type: 'string', default: '1' },
     victoria: { type: 'boolean', default: false },
     prometheus: { type: 'boolean', default: false },
@@ -137,16 +142,24 @@ function createView(rangeSeconds: number): pages.View {
   return { start: end - rangeSeconds, end, hostCount: size.hosts };
 }
 
+function folderOf({ checkout, hasRedis }: Subject): string {
+  const name = checkout === resolve(ROOT) ? 'ringwatch' : `baseline-${basename(checkout)}`;
+  return join(dataFolder, hasRedis ? `${name}-redis` : name);
+}
+
 /** All folders are built first, because the clock of a served system keeps running. */
 async function startServers(): Promise<void> {
-  const checkouts = [{ name: 'ringwatch', checkout: ROOT, folder: 'ringwatch' }];
+  const own = { name: 'ringwatch', checkout: ROOT, hasRedis: flags.redis, writer: flags.converted };
+  const checkouts = [own];
   if (baseline !== undefined)
-    checkouts.push({ name: 'baseline', checkout: baseline, folder: `baseline-${basename(baseline)}` });
+    checkouts.push({ ...own, name: 'baseline', checkout: baseline, writer: undefined });
+  if (flags.embedded) checkouts.push({ ...own, name: 'embedded store', hasRedis: false, writer: undefined });
   const prepared = [];
-  for (const { name, checkout, folder } of checkouts) {
-    const subject = { checkout, hasRedis: flags.redis, history };
-    const stage = await prepareFolder(subject, join(dataFolder, flags.redis ? `${folder}-redis` : folder));
-    prepared.push({ name, subject, stage });
+  for (const { name, checkout, hasRedis, writer } of checkouts) {
+    const subject = { checkout, hasRedis, history };
+    const stored = { ...subject, checkout: resolve(ROOT, writer ?? checkout) };
+    const stage = await (writer === undefined ? prepareFolder : prepareLoaded)(stored, folderOf(stored));
+    prepared.push({ name, subject, stage, isConverting: writer !== undefined });
   }
   if (!flags.redis) {
     const samples = history.countSamples(history.sealedUntil);
@@ -156,7 +169,11 @@ async function startServers(): Promise<void> {
   if (flags.victoria) peers.set(VICTORIA, await openVictoria(history, join(dataFolder, 'victoria')));
   if (flags.prometheus)
     peers.set('Prometheus', await openPrometheus(history, join(dataFolder, 'prometheus')));
-  for (const { name, subject, stage } of prepared) systems.set(name, await serve(subject, stage, deployment));
+  // This checkout starts last, so that the rows follow its conversion at once.
+  const served: [string, ServedSystem][] = [];
+  for (const { name, subject, stage, isConverting } of prepared.toReversed())
+    served.unshift([name, await serve(subject, stage, { ...deployment, isConverting })]);
+  for (const [name, system] of served) systems.set(name, system);
 }
 
 async function listContenders(row: Row, view: pages.View): Promise<Contender[]> {

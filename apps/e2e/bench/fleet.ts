@@ -5,7 +5,7 @@
  * 1. The servers run side by side, because a machine's speed varies. Each gets a small query every 5 s.
  *    Prometheus evaluates the built-in rules too. The senders do not count.
  * 2. A short run has no flush, because ringwatch's clock is set back to the start of a window. The later work
- *    is measured separately and added once per embedded store. Prometheus' compaction is not added.
+ *    is measured separately and added once per store. Prometheus' compaction is not added.
  * 3. A run fails unless every server keeps pace, and its queries find every sample.
  *
  * usage: npm run bench -- fleet [--loads agents,write,scrape] [--hosts 200] [--warm 50] [--seconds 45]
@@ -57,15 +57,17 @@ interface Usage {
   readonly memoryMib: number;
 }
 
-/** By job and checkout. */
+/** By job, checkout and store. */
 const laterWork = new Map<string, LaterWork>();
 
 async function laterSecondsOf(model: HostModel, { name, copies }: FleetServer): Promise<number> {
   if (copies === 0) return 0;
-  const checkout = name.split('@')[1] ?? ROOT;
-  const key = `${model.job} ${checkout}`;
-  const work = laterWork.get(key) ?? (await measureLaterWork(model, checkout));
+  const [layout, checkout = ROOT] = name.split('@');
+  const hasRedis = layout === 'redis';
+  const key = `${model.job} ${checkout} ${hasRedis}`;
+  const work = laterWork.get(key) ?? (await measureLaterWork(model, { checkout, hasRedis }));
   laterWork.set(key, work);
+  console.error(`fleet: the later work of ${name}, in seconds per sample: ${JSON.stringify(work)}`);
   return copies * (work.sealing + (hasFlush ? 0 : work.flush));
 }
 

@@ -8,9 +8,13 @@ import type { ChildApp } from '@ringwatch/testing';
 import { freePort } from '../../../../tools/services/index.mjs';
 import { configure } from '../../src/chaos/configuration.ts';
 import { settled } from '../../src/cluster/cluster-state.ts';
+import { scrape } from '../../src/scrape.ts';
+import { until } from '../../src/until.ts';
 import { countStoredReports, type Endpoint } from './client.ts';
 import { resume, type Subject } from './stages.ts';
 import type { System } from './system.ts';
+
+const CONVERSION = { timeoutMs: 2_400_000, intervalMs: 1_000 };
 
 export interface ServedSystem extends Endpoint {
   /** The processes that serve a query. */
@@ -28,6 +32,8 @@ export interface Deployment {
   readonly hasRules: boolean;
   /** The further brokers join the first, and copy its history. */
   readonly brokers: number;
+  /** Whether the broker converts the history of an earlier release. Its other work is then not awaited. */
+  readonly isConverting: boolean;
 }
 
 /** @throws unless a query finds every report of the history. */
@@ -46,12 +52,13 @@ export async function serve(subject: Subject, stage: string, deployment: Deploym
   const gatewayFlags = [...brokers.map(({ grpc }) => `--brokers=${grpc}`), '--no-evaluate-rules'];
   const gateway = await system.startApp('visualization-gateway', gatewayFlags);
   const endpoint = { url: gateway.http, prometheusUrl: `${gateway.http}/prometheus` };
+  if (deployment.isConverting) await awaitConversion(broker);
   const found = await countStoredReports(endpoint, history);
   const expected = history.hosts.reduce((sum, host) => sum + history.countReports(host), 0);
   if (found !== expected) throw new Error(`a query of ${stage} found ${found} of ${expected} reports`);
   // The gateway rotates its queries, and a broker loads its head after the first.
   for (let i = 1; i < brokers.length; i++) await countStoredReports(endpoint, history);
-  await Promise.all(brokers.map((one) => system.settle(one)));
+  if (!deployment.isConverting) await Promise.all(brokers.map((one) => system.settle(one)));
   return {
     ...endpoint,
     pids: [...brokers, gateway, system.redis].flatMap((server) => server?.pid ?? []),
@@ -63,6 +70,16 @@ export async function serve(subject: Subject, stage: string, deployment: Deploym
       throw new Error('the run has lasted until the sealing of the next hour: select fewer rows with --rows');
     },
   };
+}
+
+async function awaitConversion({ http }: ChildApp): Promise<void> {
+  const startMs = performance.now();
+  const isConverted = async (): Promise<boolean> => {
+    const [bytes, backlog] = await scrape(http, 'ringwatch_bucket_bytes', 'ringwatch_bucket_backlog_seconds');
+    return bytes !== 0 && backlog === 0;
+  };
+  await until('the conversion', isConverted, CONVERSION);
+  console.error(`fleet-history: converted in ${Math.round((performance.now() - startMs) / 1_000)} s`);
 }
 
 async function startBrokers(system: System, count: number, flags: readonly string[]): Promise<ChildApp[]> {

@@ -52,12 +52,18 @@ export async function buildOnce(folder: string, build: (partial: string) => Prom
   console.error(`fleet-history: built ${folder} in ${Math.round((performance.now() - startMs) / 1_000)} s`);
 }
 
+/** Returns a folder below `root` that has the history. */
+export async function prepareLoaded(subject: Subject, root: string): Promise<string> {
+  const loaded = join(root, 'loaded');
+  await buildOnce(loaded, (folder) => load(subject, folder));
+  return loaded;
+}
+
 /** Returns a folder below `root` that has the history and all derived data. */
 export async function prepareFolder(subject: Subject, root: string): Promise<string> {
   const { CLUSTER_VERSION: version } = await importFrom(subject.checkout, '@ringwatch/cluster');
-  const loaded = join(root, 'loaded');
+  const loaded = await prepareLoaded(subject, root);
   const derived = join(root, `derived-${version}`);
-  await buildOnce(loaded, (folder) => load(subject, folder));
   await buildOnce(derived, (folder) => derive(subject, loaded, folder, version));
   return derived;
 }

@@ -1,70 +1,99 @@
 /**
- * The work that follows a write by minutes or hours. A separate broker receives an hour of a few hosts, and
- * its clock leaps first to the flush and the summaries, and then to the rollups and the sealing.
+ * The work that follows a write by minutes or hours.
+ *
+ * 1. A separate broker receives an hour of some hosts. Its clock leaps first to the flush and the summaries,
+ *    and then to the rollups and the sealing.
+ * 2. This happens twice. The first round only compiles the code, as the first hours of a real broker do.
+ * 3. A figure has the CPU of the broker and of Redis, without the intervals in which they are idle.
  */
-import { mkdtempSync } from 'node:fs';
+import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { IngestStream } from '@ringwatch/broker-client';
-import { ChildApp } from '@ringwatch/testing';
+import type { ChildApp } from '@ringwatch/testing';
 import { LeapingClock } from '../../src/ageing/leaping-clock.ts';
 import { AGENT, type HostModel } from '../../src/fleet/host-models.ts';
 import { ReportSource } from '../../src/fleet/simulated-agents.ts';
 import { cpuSecondsOf } from '../../src/process-usage.ts';
 import { scrape } from '../../src/scrape.ts';
 import { until } from '../../src/until.ts';
+import { System } from '../fleet-history/system.ts';
 import { RequestEncoder, WriteQueue } from './write-requests.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-const SAMPLES = 4_000_000;
-const IDLE = { ms: 2_000, cpuSeconds: 0.06 };
+const DAY_MS = 24 * HOUR_MS;
+const SAMPLES = 16_000_000;
+/** The work is over after `intervals` idle intervals, which span a pass of the maintenance. */
+const IDLE = { ms: 2_000, cpuSeconds: 0.08, intervals: 6 };
 const FLAGS = ['--partitions', '1', '--no-evaluate-rules', '--self-report-interval-ms', '0'];
+const BACKLOGS = [
+  'ringwatch_log_unflushed_bytes',
+  'ringwatch_sealing_backlog_seconds',
+  'ringwatch_bucket_backlog_seconds',
+];
 
-/** CPU seconds per sample and replica. */
+/** CPU seconds per sample and copy of the history. */
 export interface LaterWork {
   readonly flush: number;
   readonly sealing: number;
 }
 
-export async function measureLaterWork(model: HostModel, checkout: string): Promise<LaterWork> {
-  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fleet-'));
-  const endMs = HOUR_MS * Math.floor(Date.now() / HOUR_MS);
-  const steps = HOUR_MS / model.intervalMs;
-  const hosts = Math.ceil(SAMPLES / steps / model.series.length);
-  // The hour ends just within the limit on future timestamps, and its entries stay in the log.
-  const clock = new LeapingClock(folder, endMs - 4.8 * MINUTE_MS);
-  const places = ['--http-port', '0', '--grpc-port', '0', '--data-dir', join(folder, 'data')];
-  const broker = await ChildApp.start({
-    main: join(checkout, 'apps/broker/bundle/main.js'),
-    args: [...places, ...FLAGS, '--retained-ms', String(HOUR_MS + 5 * MINUTE_MS)],
-    under: ['env', ...Object.entries(clock.env).map((pair) => pair.join('='))],
-  });
-  const leap = async (minutes: number, isDone: () => Promise<boolean>): Promise<number> => {
-    await awaitIdle(broker);
-    const before = cpuSecondsOf(broker.pid);
-    await clock.leapTo(endMs + minutes * MINUTE_MS);
-    await until(`the work of minute ${minutes}`, isDone, { intervalMs: IDLE.ms });
-    await awaitIdle(broker);
-    return (cpuSecondsOf(broker.pid) - before) / (hosts * steps * model.series.length);
-  };
-  const isFlushed = async (): Promise<boolean> =>
-    (await scrape(broker.http, 'ringwatch_log_unflushed_bytes'))[0] === 0;
-  const isSealed = async (): Promise<boolean> => {
-    const [blocks = 0, backlog] = await scrape(
-      broker.http,
-      'ringwatch_history_block_bytes',
-      'ringwatch_sealing_backlog_seconds',
-    );
-    return blocks > 0 && backlog === 0;
-  };
+export interface Subject {
+  readonly checkout: string;
+  readonly hasRedis: boolean;
+}
+
+export async function measureLaterWork(model: HostModel, subject: Subject): Promise<LaterWork> {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'ringwatch-fleet-'));
+  const midnightMs = DAY_MS * Math.floor(Date.now() / DAY_MS);
+  const clock = new LeapingClock(folder.path, midnightMs);
+  const system = await System.open({ ...subject, folder: folder.path, clockEnv: clock.env });
+  const samplesPerHost = (model.series.length * HOUR_MS) / model.intervalMs;
+  const hosts = Math.ceil(SAMPLES / samplesPerHost);
+  const redis = system.redis === undefined ? [] : [`--redis-url=${system.redis.url}`];
+  // The entries of the hour stay in the log until the first leap.
+  const flags = [...FLAGS, ...redis, '--grpc-port=0', `--retained-ms=${HOUR_MS + 5 * MINUTE_MS}`];
   try {
-    await (model === AGENT ? sendReports : writeSamples)(broker, model, hosts, endMs - HOUR_MS);
-    return { flush: await leap(4, isFlushed), sealing: await leap(150, isSealed) };
+    const broker = await system.startApp('broker', flags);
+    const pids = [broker, system.redis].flatMap((server) => server?.pid ?? []);
+    const leap = async (timeMs: number): Promise<number> => {
+      const [cpuSeconds] = await Promise.all([measureWork(broker, pids), clock.leapTo(timeMs)]);
+      return cpuSeconds / (hosts * samplesPerHost);
+    };
+    const runRound = async (endMs: number): Promise<LaterWork> => {
+      // The hour ends just within the limit on future timestamps.
+      await clock.leapTo(endMs - 4.8 * MINUTE_MS);
+      await (model === AGENT ? sendReports : writeSamples)(broker, model, hosts, endMs - HOUR_MS);
+      await until('an idle broker', async () => (await sampleCpu(pids)) < IDLE.cpuSeconds, { intervalMs: 0 });
+      return { flush: await leap(endMs + 4 * MINUTE_MS), sealing: await leap(endMs + 150 * MINUTE_MS) };
+    };
+    await runRound(midnightMs + HOUR_MS);
+    return await runRound(midnightMs + 4 * HOUR_MS);
   } finally {
-    await broker.kill();
+    await system.stop();
   }
+}
+
+/** Returns the CPU seconds that `pids` use until the broker has no backlog, and rests. */
+async function measureWork({ http }: ChildApp, pids: readonly number[]): Promise<number> {
+  let [cpuSeconds, idleIntervals] = [0, 0];
+  const isOver = async (): Promise<boolean> => {
+    const used = await sampleCpu(pids);
+    idleIntervals = used < IDLE.cpuSeconds ? idleIntervals + 1 : 0;
+    if (idleIntervals === 0) cpuSeconds += used;
+    return idleIntervals >= IDLE.intervals && (await scrape(http, ...BACKLOGS)).every((size) => size === 0);
+  };
+  await until('the end of the later work', isOver, { intervalMs: 0, timeoutMs: 10 * MINUTE_MS });
+  return cpuSeconds;
+}
+
+async function sampleCpu(pids: readonly number[]): Promise<number> {
+  const read = (): number => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
+  const before = read();
+  await delay(IDLE.ms);
+  return read() - before;
 }
 
 async function sendReports(
@@ -97,13 +126,4 @@ async function writeSamples(
     const samples = Array.from({ length: hosts }, (_, host) => encoder.samplesOf(host, step, timeMs + host));
     await queue.write(encoder.encode(samples.flat(), 0));
   }
-}
-
-function awaitIdle({ pid }: ChildApp): Promise<void> {
-  const isIdle = async (): Promise<boolean> => {
-    const before = cpuSecondsOf(pid);
-    await delay(IDLE.ms);
-    return cpuSecondsOf(pid) - before < IDLE.cpuSeconds;
-  };
-  return until('an idle broker', isIdle, { intervalMs: 0 });
 }

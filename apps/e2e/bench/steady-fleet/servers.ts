@@ -27,7 +27,7 @@ export interface FleetServer {
   readonly writeUrl: string;
   /** The gRPC addresses of the brokers. Other systems have none. */
   readonly brokers: readonly string[];
-  /** The number of embedded stores. */
+  /** The number of times that a sample is flushed and sealed: once per embedded store, or once for Redis. */
   readonly copies: number;
   /** The offset of its clock. */
   readonly shiftMs: number;
@@ -104,7 +104,7 @@ async function startRingwatch(name: string, folder: string, options: ServerOptio
     queryUrl: `${gateway.url}/prometheus`,
     writeUrl: brokers[0]?.url ?? '',
     brokers: brokers.map(({ grpc }) => grpc as string),
-    copies: redis === undefined ? brokers.length : 0,
+    copies: redis === undefined ? brokers.length : 1,
     shiftMs: options.shiftMs,
     pids: () => [launcher, ...descendantsOf(launcher), ...(redis === undefined ? [] : [redis.pid])],
     async stop() {
