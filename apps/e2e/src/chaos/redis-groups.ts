@@ -58,6 +58,7 @@ function underLoad(
         const gapMs = await gap.end();
         await Promise.all(cluster.brokers.map((broker) => trial.flushed(broker)));
         await checkAll(trial, group, `${round}, longest time without a report in Redis ${gapMs} ms`);
+        await trial.checkBlocks(cluster.brokers, `round ${round}`);
         if (gapMs > GAP_MS_MAX) throw new Error(`no report reached Redis for ${gapMs} ms`);
       }
     },
@@ -164,7 +165,8 @@ const resharded: Fault = async (group) => {
 };
 
 /** Deletes all data, which the brokers must rewrite from their logs. */
-const emptied: Fault = async (group) => {
+const emptied: Fault = async (group, trial) => {
+  trial.settled.forget();
   for (const port of await primariesOf(group)) await askRedis(port, 'flushall');
   await delay(5_000);
 };
@@ -246,6 +248,7 @@ export const redisStandby: Scenario = {
       const standby = await startTrialRedis();
       trial.onEnd(() => void standby.stop());
       await trial.redis?.kill();
+      trial.settled.forget();
       trial.redis = standby;
       if (round % 2 === 0) await killedAmid(trial, cluster, trial.between(1, BROKERS - 1));
       await useStandby(sync, main, standby);
@@ -253,6 +256,8 @@ export const redisStandby: Scenario = {
       await trial.unload(load);
       await Promise.all(cluster.brokers.map((broker) => trial.flushed(broker)));
       await trial.checkAllInRedis();
+      await trial.backfill(cluster.brokers[0] as ChildApp);
+      await trial.checkBlocks(cluster.brokers, `round ${round}`);
     }
   },
 };

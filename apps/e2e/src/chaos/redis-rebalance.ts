@@ -23,6 +23,7 @@ import { FlagChanges } from './flag-changes.ts';
 import { LaunchedSystem } from './launched-system.ts';
 import type { Scenario } from './scenario.ts';
 import type { Trial } from './trial.ts';
+import { PERSISTENT } from './trial-servers.ts';
 import { checkNoLoss, checkWrites, emptyLog } from './write-audit.ts';
 
 const FLEET = { hosts: 32, gauges: 2 };
@@ -38,7 +39,7 @@ export const redisClusterRebalance: Scenario = {
   unguarded: 'the launcher has no TLS',
   async run(trial, rounds) {
     trial.useDefaults();
-    const group = await trial.own(startRedisCluster({ replicas: 0 }));
+    const group = await trial.own(startRedisCluster({ replicas: 0, args: PERSISTENT }));
     const consul = await trial.own(startConsul());
     const system = await LaunchedSystem.create(trial, 'system');
     system.flags.set('--redis', group.url);
@@ -94,7 +95,7 @@ class RebalancedCluster {
   }
 
   async addPrimary(): Promise<string> {
-    const added = await this.#trial.own(startRedis({ args: ['--cluster-enabled', 'yes'] }));
+    const added = await this.#trial.own(startRedis({ args: ['--cluster-enabled', 'yes', ...PERSISTENT] }));
     await this.#administer('add-node', addressOf(added), this.#entry);
     this.#primaries = [...this.#primaries, added];
     return `a primary joined, and ${await this.#rebalance('--cluster-use-empty-masters')}`;

@@ -7,21 +7,35 @@ import { FleetModel, floorTo, HOUR_MS, MINUTE_MS } from '../ageing/fleet-model.t
 import { scrape } from '../scrape.ts';
 import { until } from '../until.ts';
 
-/** Enough hosts that each of six brokers holds some. */
-const FLEET = { hosts: 24, gauges: 1 };
+/** Each of six embedded stores must hold some hosts. Redis is shared, and visits each of the short windows. */
+const HOSTS = { embedded: 24, redis: 4 };
 /** A broker accepts data up to a day old, and seals it from an age of 150 minutes. */
 const AGE_MS = { oldest: 22 * HOUR_MS, newest: 3 * HOUR_MS };
 /** The first part has a whole hour. */
 const PART_MS = { first: 70 * MINUTE_MS, later: 10 * MINUTE_MS };
+const SIZE_METRICS = ['ringwatch_history_block_bytes', 'ringwatch_bucket_bytes'];
+
+function createFeed(hosts: number, timeMs: number): FleetFeed {
+  return new FleetFeed(new FleetModel({ hosts, gauges: 1, startMs: floorTo(timeMs, HOUR_MS) }));
+}
 
 export class SettledHistory {
-  readonly #feed = new FleetFeed(
-    new FleetModel({ ...FLEET, startMs: floorTo(Date.now() - AGE_MS.oldest, HOUR_MS) }),
-  );
+  readonly #hosts: number;
+  #feed: FleetFeed;
+
+  constructor(store: keyof typeof HOSTS) {
+    this.#hosts = HOSTS[store];
+    this.#feed = createFeed(this.#hosts, Date.now() - AGE_MS.oldest);
+  }
 
   get isEmpty(): boolean {
     const { startMs, endMs } = this.#feed.sent;
     return startMs === endMs;
+  }
+
+  /** Gives up the parts in a Redis that the trial destroys. The next part starts in a later hour. */
+  forget(): void {
+    if (!this.isEmpty) this.#feed = createFeed(this.#hosts, this.#feed.sent.endMs + HOUR_MS);
   }
 
   /** Sends the next part, and retries while the broker has no leader or no room. */
@@ -43,20 +57,24 @@ export class SettledHistory {
   /**
    * Waits until blocks hold all parts, and compares them on each broker.
    * @returns a description of the result.
-   * @throws if a value is missing or altered, or a broker has no blocks.
+   * @throws if a value is missing or altered, or the blocks are missing.
    */
   async check(brokers: readonly ChildApp[]): Promise<string> {
     const { model, sent } = this.#feed;
     let values = 0;
     const sizes: number[] = [];
+    let sharedBytes = 0;
     for (const broker of brokers) {
       await BrokerReader.with(broker, async (reader) => {
         await waitForBlocks(reader, sent);
         values = await checkSamples(reader, model, sent);
         await checkHours(reader, model, sent);
       });
-      sizes.push(...(await scrape(broker.http, 'ringwatch_history_block_bytes')));
+      const [own = 0, shared = 0] = await scrape(broker.http, ...SIZE_METRICS);
+      sizes.push(own);
+      sharedBytes += shared;
     }
+    if (sharedBytes > 0) return `all ${values} settled values are in Redis blocks of ${sharedBytes} bytes`;
     const blocks = `history blocks of ${sizes.join(' + ')} bytes`;
     if (sizes.includes(0)) throw new Error(`a broker has no blocks: ${blocks}`);
     return `all ${values} settled values are in ${blocks}`;

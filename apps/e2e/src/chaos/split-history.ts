@@ -8,6 +8,7 @@ import { until } from '../until.ts';
 import { obtainRelease } from './release.ts';
 import type { Scenario } from './scenario.ts';
 import type { Trial } from './trial.ts';
+import { PERSISTENT } from './trial-servers.ts';
 
 const RELEASE_COMMIT = 'f2b4a88d';
 const REPORTS = 100;
@@ -25,7 +26,7 @@ async function recover(
   stores: readonly string[],
   brokers: string,
 ): Promise<void> {
-  const redis = await trial.own(startRedis());
+  const redis = await trial.own(startRedis({ args: PERSISTENT }));
   const shell = await OperatorShell.open(join(trial.folder, stores.join('-')));
   trial.onEnd(() => void shell.stop());
   const startAs = async (launcher: string, store: string): Promise<number | undefined> => {

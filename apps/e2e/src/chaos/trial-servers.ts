@@ -10,6 +10,8 @@ import * as services from '../../../../tools/services/index.mjs';
 import { guardedFolder } from '../certified.ts';
 
 const CONSUL_TOKEN = randomUUID();
+/** The arguments of a Redis in which the brokers seal history. */
+export const PERSISTENT = ['--appendonly', 'yes'];
 
 export interface ConsulServer extends services.Server {
   /** The flags that a process needs in addition to `--consul-url`. */
@@ -23,10 +25,10 @@ export interface ConsulServer extends services.Server {
 export async function startTrialRedis(before?: services.Server): Promise<services.Server> {
   const at = before && { port: before.port };
   const folder = await guardedFolder('redis');
-  if (folder === undefined) return required(await services.startRedis(at));
+  if (folder === undefined) return required(await services.startRedis({ ...at, args: PERSISTENT }));
   const port = await tlsPortAfter(before);
   const args = services.redisTlsSettings(port, folder).flatMap(([name, value]) => [`--${name}`, value]);
-  const server = required(await services.startRedis({ ...at, args }));
+  const server = required(await services.startRedis({ ...at, args: [...PERSISTENT, ...args] }));
   const { ca, certificate, key } = filesIn((await guardedFolder('redis-client')) as string);
   return {
     ...server,

@@ -3,7 +3,7 @@
  * that it acknowledged.
  *
  * 1. Acknowledged reports are read back over REST through a gateway and, with Redis, also with redis-cli.
- * 2. On the embedded store, each load begins with settled history, which must end up in history blocks.
+ * 2. Each load begins with settled history, which must end up in history blocks.
  * 3. `end` stops every process and removes every mount that the trial created.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -62,7 +62,7 @@ export interface Life {
 
 export class Trial {
   readonly history = new ReportHistory();
-  readonly settled = new SettledHistory();
+  readonly settled: SettledHistory;
   readonly folder = mkdtempSync(join(tmpdir(), 'ringwatch-chaos-'));
   readonly dataDir = join(this.folder, 'broker');
   readonly store: StoreKind;
@@ -80,6 +80,7 @@ export class Trial {
 
   private constructor({ store, random, say, isShort }: TrialOptions) {
     this.store = store;
+    this.settled = new SettledHistory(store);
     this.isShort = isShort;
     this.random = random;
     this.say = say;
@@ -115,6 +116,7 @@ export class Trial {
   async startRedis(): Promise<void> {
     // Stopping a killed server removes its data directory.
     await this.redis?.stop();
+    this.settled.forget();
     this.redis = await startTrialRedis(this.redis);
   }
 
@@ -137,9 +139,9 @@ export class Trial {
     return from + randomBelow(this.random, to - from + 1);
   }
 
-  /** Gives an embedded store more history to seal. */
+  /** Gives the store more history to seal. */
   async backfill(broker: ChildApp): Promise<void> {
-    if (this.redis === undefined) await this.settled.extend(broker);
+    await this.settled.extend(broker);
   }
 
   /** Starts a load. Once enough reports are acknowledged, resolves at a random time within `forMs`. */

@@ -24,12 +24,12 @@ import { until } from '../../until.ts';
 import { LaunchedSystem, type LaunchedApp } from '../launched-system.ts';
 import { primariesOf } from '../redis-groups.ts';
 import type { Trial } from '../trial.ts';
+import { PERSISTENT } from '../trial-servers.ts';
 import { checkWrites } from '../write-audit.ts';
 import { checkSeededHistory } from './checks.ts';
 import type { Seed } from './seed.ts';
 
 /** The manual requires an append-only file. */
-const PERSISTENT = ['--appendonly', 'yes'];
 /** Slow enough that a kill interrupts the copy. */
 const SLOW_COPY_BYTES_PER_SECOND = 20_000;
 /** The launcher restarts no broker, so the system restarts this long after a kill. */
