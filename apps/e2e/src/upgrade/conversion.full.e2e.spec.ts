@@ -3,7 +3,7 @@ import { cpSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { askRedis, type Server } from '../../../../tools/services/index.mjs';
+import { askRedis, startRedisCluster, type Server } from '../../../../tools/services/index.mjs';
 import { BrokerReader } from '../ageing/broker-reader.ts';
 import { checkHours, checkReports, checkSamples } from '../ageing/fleet-checks.ts';
 import { FleetFeed } from '../ageing/fleet-feed.ts';
@@ -11,6 +11,7 @@ import { DAY_MS, FleetModel, HOUR_MS } from '../ageing/fleet-model.ts';
 import { measureSteadyStore, measureStore } from '../ageing/store-usage.ts';
 import { SmallDisk } from '../durability/failing-disk.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
+import { required } from '../required-server.ts';
 import { scrape } from '../scrape.ts';
 import { listKeys } from '../storage/redis-keys.ts';
 import { shiftedClockEnv, type Fixture } from './fixture.ts';
@@ -22,6 +23,7 @@ import {
   SINGLE_BROKER_RELEASE,
 } from './fixture-reports.ts';
 import { connect, expectAcknowledged, expectBuffered, expectSummaries, openFixture } from './read-back.ts';
+import { restoreRedis } from './redis-dump.ts';
 import { expectRecordedQueries, expectSamples } from './version-7-read-back.ts';
 import { expectLongSeries, expectRollups } from './version-8-read-back.ts';
 import { ARCHIVED_HOURS, BUILT_HOURS } from './version-8-series.ts';
@@ -224,25 +226,34 @@ rootTest('a conversion pauses on a short disk, and evicts nothing', TEST, async 
   }
 });
 
-test.each(['0.5.0', ...RELEASES_BEFORE_VERSION_11])(
-  'the Redis of %s converts once it is fit',
-  TEST,
-  async (release) => {
-    const fixture = await openFixture({ release, store: 'redis', stop: 'clean' }, SETTLED_MS);
-    const redis = fixture.server as Server;
-    const upgraded = { ...fixture, release, added: undefined };
-    const system = await launch('--data', fixture.data, '--redis', redis.url);
-    await expectWhole(system, upgraded);
-    const listOldChunks = async () =>
-      (await listKeys(redis, 'chunks')).filter(
-        (key) => Number(key.split(':').at(-1)) < fixture.stoppedAtMs / 1_000,
-      );
-    await askRedis(redis.port, 'config', 'set', 'appendonly', 'yes');
-    const isConverted = async () =>
-      (await listKeys(redis, 'block-piece')).length > 0 && (await listOldChunks()).length === 0;
-    const untilMs = performance.now() + WAIT.timeout;
-    while (!(await isConverted()) && performance.now() < untilMs) await expectWhole(system, upgraded);
-    expect(await listOldChunks()).toEqual([]);
-    await expectWhole(system, upgraded);
-  },
+async function restoreCluster({ redis }: Fixture) {
+  const cluster = await required(startRedisCluster({ replicas: 0 }));
+  onTestFinished(() => cluster.stop());
+  await restoreRedis(cluster.url, redis);
+  return cluster;
+}
+
+const REDIS_CASES = ['0.5.0', ...RELEASES_BEFORE_VERSION_11].flatMap((release) =>
+  ['server', 'Cluster'].map((mode) => [mode, release] as const),
 );
+
+test.each(REDIS_CASES)('the Redis %s of %s converts once it is fit', TEST, async (mode, release) => {
+  const fixture = await openFixture({ release, store: 'redis', stop: 'clean' }, SETTLED_MS);
+  const server = fixture.server as Server;
+  const { url, servers } =
+    mode === 'Cluster' ? await restoreCluster(fixture) : { ...server, servers: [server] };
+  const list = async (kind: string) => (await Promise.all(servers.map((one) => listKeys(one, kind)))).flat();
+  const listOldChunks = async () =>
+    (await list('chunks')).filter((key) => Number(key.split(':').at(-1)) < fixture.stoppedAtMs / 1_000);
+  const upgraded = { ...fixture, release, added: undefined };
+  const system = await launch('--data', fixture.data, '--redis', url);
+  await expectWhole(system, upgraded);
+  expect(await list('block-piece')).toEqual([]);
+  for (const { port } of servers) await askRedis(port, 'config', 'set', 'appendonly', 'yes');
+  const isConverted = async () =>
+    (await list('block-piece')).length > 0 && (await listOldChunks()).length === 0;
+  const untilMs = performance.now() + WAIT.timeout;
+  while (!(await isConverted()) && performance.now() < untilMs) await expectWhole(system, upgraded);
+  expect(await isConverted()).toBe(true);
+  await expectWhole(system, upgraded);
+});
