@@ -7,10 +7,13 @@ import { FleetModel, floorTo, HOUR_MS, MINUTE_MS } from '../ageing/fleet-model.t
 import { scrape } from '../scrape.ts';
 import { until } from '../until.ts';
 
-/** Each of six embedded stores must hold some hosts. Redis is shared, and visits each of the short windows. */
-const HOSTS = { embedded: 24, redis: 4 };
+/**
+ * Each of six embedded stores must hold some hosts. In Redis, the brokers visit each of a trial's short
+ * windows up to the present, so its history is smaller and younger.
+ */
+const FLEETS = { embedded: { hosts: 24, ageMs: 22 * HOUR_MS }, redis: { hosts: 4, ageMs: 6.5 * HOUR_MS } };
 /** A broker accepts data up to a day old, and seals it from an age of 150 minutes. */
-const AGE_MS = { oldest: 22 * HOUR_MS, newest: 3 * HOUR_MS };
+const AGE_MS_MIN = 3 * HOUR_MS;
 /** The first part has a whole hour. */
 const PART_MS = { first: 70 * MINUTE_MS, later: 10 * MINUTE_MS };
 const SIZE_METRICS = ['ringwatch_history_block_bytes', 'ringwatch_bucket_bytes'];
@@ -23,9 +26,9 @@ export class SettledHistory {
   readonly #hosts: number;
   #feed: FleetFeed;
 
-  constructor(store: keyof typeof HOSTS) {
-    this.#hosts = HOSTS[store];
-    this.#feed = createFeed(this.#hosts, Date.now() - AGE_MS.oldest);
+  constructor(store: keyof typeof FLEETS) {
+    this.#hosts = FLEETS[store].hosts;
+    this.#feed = createFeed(this.#hosts, Date.now() - FLEETS[store].ageMs);
   }
 
   get isEmpty(): boolean {
@@ -41,7 +44,7 @@ export class SettledHistory {
   /** Sends the next part, and retries while the broker has no leader or no room. */
   async extend(broker: ChildApp): Promise<void> {
     const endMs = this.#feed.sent.endMs + (this.isEmpty ? PART_MS.first : PART_MS.later);
-    if (endMs > Date.now() - AGE_MS.newest) return;
+    if (endMs > Date.now() - AGE_MS_MIN) return;
     let problem: unknown;
     const trySend = async (): Promise<boolean> => {
       await this.#feed.sendUntil(broker, endMs).catch((error: unknown) => {
