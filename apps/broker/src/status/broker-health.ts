@@ -3,14 +3,13 @@ import type { OpenedPartitions } from '@ringwatch/cluster-node';
 import { publishChecks, withoutCredentials, type Backend } from '@ringwatch/health';
 import { sleep, type GuardedClock } from '@ringwatch/kernel';
 import { systemClock as clock } from '@ringwatch/kernel/system';
-import type { MemoryForecast } from '@ringwatch/metrics-store';
+import { listRedisWarnings, type MemoryForecast } from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER, ownerOfBucket } from '@ringwatch/partition';
 import { parseFormerListen, readConnection, type ServiceProcess } from '@ringwatch/service';
 import type { BrokerConfig } from '../config.ts';
 import type { ConfigSyncContact } from '../report-versions.ts';
 import type { StatusAnswer } from '../rest-schemas.ts';
 import type { SettingsHolder } from '../settings.ts';
-import { listRedisWarnings } from './redis-warnings.ts';
 import { samplePeriodically } from './sample-periodically.ts';
 import type { StorageMetrics } from './storage-metrics.ts';
 

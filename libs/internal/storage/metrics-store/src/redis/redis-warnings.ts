@@ -1,11 +1,7 @@
 /** Describes the storage clusters that may lose history, will soon refuse it, or cannot keep blocks. */
-import {
-  canSeal,
-  checkFitness,
-  SEALING_FULLNESS_MAX,
-  type ClusterServers,
-  type MemoryForecast,
-} from '@ringwatch/metrics-store';
+import type { ClusterServers } from '../policy/storage-clusters.ts';
+import type { MemoryForecast } from './memory-trend.ts';
+import { canSeal, checkFitness, SEALING_FULLNESS_MAX } from './redis-fitness.ts';
 
 const UNSEALED = '. Until then, history is not sealed into blocks, so long ranges are slow to query';
 
