@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { openConfigReader, type ConfigReader } from '@ringwatch/config-store';
+import { openConfigReader, type ConfigReader, type OpenConfigReaderOptions } from '@ringwatch/config-store';
 import {
   askRedis,
   startConsul,
@@ -71,7 +71,7 @@ export const redisClusterRebalance: Scenario = {
 
     await changes.awaitReader('a running reader of Redis', follower);
     await changes.awaitReader('Redis', await openReader(trial, 'redis', { redisUrl: group.url }));
-    await changes.awaitReader('Consul', await openReader(trial, 'consul', { consulUrl: consul.url }));
+    await changes.awaitReader('Consul', await openReader(trial, 'consul', { consul: { url: consul.url } }));
     trial.say(`Consul, Redis and a running reader of Redis have all ${changes.count} changes`);
     await system.awaitHealth();
     await emptyLog(system);
@@ -150,7 +150,7 @@ function addressOf({ port }: Server): string {
 async function openReader(
   trial: Trial,
   name: string,
-  source: { readonly redisUrl: string } | { readonly consulUrl: string },
+  source: Pick<OpenConfigReaderOptions, 'consul' | 'redisUrl'>,
 ): Promise<ConfigReader> {
   const reader = await openConfigReader({ ...source, folder: join(trial.folder, `reader-${name}`) });
   trial.onEnd(() => void reader.close());
