@@ -103,7 +103,10 @@ export class ConfigReader<S extends FamilySchemas = RingwatchSchemas> {
     this.#logger = options.logger ?? silentLogger;
     this.#standbyWakeup = new Wakeup(this.#clock);
     this.#snapshots = new SnapshotKeeper(this.#clock, this.#logger);
-    if (options.kv !== undefined) this.#states.set('authority', new SourceState('authority', this.#logger));
+    // ringwatch's processes report an outage in their health, and the Redis client logs its own.
+    const onOutage = namespace === RINGWATCH ? undefined : (detail?: string) => this.#logOutage(detail);
+    if (options.kv !== undefined)
+      this.#states.set('authority', new SourceState('authority', this.#logger, onOutage));
     const copied = this.#families.filter((family) => namespace.isCopied(family));
     if (options.copy === undefined || copied.length === 0) return;
     const state = new SourceState('redis', this.#logger);
@@ -172,6 +175,12 @@ export class ConfigReader<S extends FamilySchemas = RingwatchSchemas> {
   /** The mode in effect: `redis-first` only while the Redis copy is confirmed. */
   get mode(): ReadMode {
     return this.#options.alwaysDual !== true && this.#copyFollower?.isConfirmed ? 'redis-first' : 'dual';
+  }
+
+  /** False until Consul, a filled Redis copy or a snapshot has been read. Until then, no document exists. */
+  get isLoaded(): boolean {
+    const hasReadConsul = this.#states.get('authority')?.contactedAtMs() !== undefined;
+    return hasReadConsul || !this.#table.isEmpty || this.#copyFollower?.hasExisted === true;
   }
 
   /** The status of each configured source. */
@@ -283,6 +292,11 @@ export class ConfigReader<S extends FamilySchemas = RingwatchSchemas> {
   #isCopyUnused(): boolean {
     const hasExisted = this.#copyFollower?.hasExisted ?? false;
     return this.#options.kv !== undefined && !hasExisted;
+  }
+
+  #logOutage(detail: string | undefined): void {
+    if (detail === undefined) this.#logger.info({}, 'Consul responds again');
+    else this.#logger.warn({ detail }, 'cannot read the configuration from Consul; retrying');
   }
 
   #notify(changed: readonly ConfigDocument[]): void {

@@ -1,8 +1,9 @@
 import { EmbeddedConsul } from '@ringwatch/consul-client';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom, settle } from '@ringwatch/kernel/fake';
-import { describe, expect, onTestFinished, test } from 'vitest';
-import { ConfigReader, ConfigStore, MemoryCopy, NO_VERSION } from './index.ts';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { z } from 'zod';
+import { ConfigReader, ConfigStore, defineNamespace, MemoryCopy, NO_VERSION } from './index.ts';
 
 async function openStore(
   copy?: MemoryCopy,
@@ -37,6 +38,30 @@ describe('reading', () => {
     await expect(store.put('feature-flags', 'a', { enabled: false })).rejects.toMatchObject({
       code: 'unavailable',
     });
+  });
+
+  test('fails while nothing was ever loaded, and logs the outage of another namespace once', async () => {
+    const [clock, logger] = [new FakeClock(), { ...silentLogger, warn: vi.fn(), info: vi.fn() }];
+    const kv = await EmbeddedConsul.open({ clock });
+    const outage = new Fault('unavailable', 'Consul is down');
+    const failing = (['get', 'list'] as const).map((call) => vi.spyOn(kv, call).mockRejectedValue(outage));
+    const namespace = defineNamespace({ prefix: 'shop', families: { fees: z.number() } });
+    const store = new ConfigStore({ namespace, kv, clock, logger, copy: new MemoryCopy() });
+    onTestFinished(() => store.close());
+    await Promise.all([store.start(), clock.advance(10_000)]);
+    expect(store.reader.isLoaded).toBe(false);
+    await expect(store.get('fees', 'a')).rejects.toBe(outage);
+    await expect(store.list('fees')).rejects.toBe(outage);
+
+    for (const spy of failing) spy.mockRestore();
+    await clock.advance(10_000);
+    expect(store.reader.isLoaded).toBe(true);
+    await expect(store.get('fees', 'a')).rejects.toMatchObject({ code: 'not_found' });
+    const messages = [...logger.warn.mock.calls, ...logger.info.mock.calls].map(([, message]) => message);
+    expect(messages.filter((message) => String(message).includes('Consul'))).toEqual([
+      'cannot read the configuration from Consul; retrying',
+      'Consul responds again',
+    ]);
   });
 
   test.each([

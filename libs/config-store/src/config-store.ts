@@ -2,7 +2,7 @@
  * The documents of one namespace: one writer, one reader, and the relay between the stores.
  *
  * 1. Reads go to the source of truth while it is available, which gives read-after-write consistency.
- * Otherwise they are served from memory, with their source and age.
+ * Otherwise they are served from memory, with their source and age, or fail if nothing was ever loaded.
  * 2. A document that is unreadable in the source of truth (after a manual edit) is served in its last known
  * version, and is marked as such. So is a document that it has lost, which can then be changed or deleted.
  * 3. Dashboards are followed only to detect and repair their loss. Their reads fail while the source of truth
@@ -74,15 +74,15 @@ export interface StoredDocument<Value = unknown> {
 }
 
 /** The documents of a family that are not deleted, sorted by key. */
-export interface FamilyListing {
-  readonly documents: readonly StoredDocument[];
+export interface FamilyListing<Value = unknown> {
+  readonly documents: readonly StoredDocument<Value>[];
   /** One message per document that is unreadable in the source of truth. */
   readonly unreadable: readonly string[];
   /**
    * The documents that the source of truth has lost without a deletion. Readers keep them in force. Absent if
    * there are none.
    */
-  readonly missing?: readonly StoredDocument[];
+  readonly missing?: readonly StoredDocument<Value>[];
 }
 
 export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
@@ -210,6 +210,8 @@ export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
   }
 
   /** @throws {Fault} `not_found` when there is no such family. */
+  list<F extends FamilyOf<S>>(family: F): Promise<FamilyListing<InputOf<S[F]>>>;
+  list(family: string): Promise<FamilyListing>;
   async list(family: string): Promise<FamilyListing> {
     const known = this.#namespace.checkFamily(family);
     // Memory is read first, so that a concurrent write cannot look like a loss.
@@ -262,7 +264,7 @@ export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
   }
 
   /** The documents in memory, for tasks that follow changes. */
-  get reader(): Pick<ConfigReader<S>, 'get' | 'list' | 'onChange' | 'documents'> {
+  get reader(): Pick<ConfigReader<S>, 'get' | 'list' | 'onChange' | 'documents' | 'isLoaded'> {
     return this.#reader;
   }
 
@@ -297,7 +299,9 @@ export class ConfigStore<S extends FamilySchemas = RingwatchSchemas> {
     try {
       return await read();
     } catch (error) {
-      if (family !== undefined && this.#namespace.kindOf(family) === 'dashboards') throw error;
+      // An empty memory would report existing documents as absent.
+      if (family !== undefined && (this.#namespace.kindOf(family) === 'dashboards' || !this.#reader.isLoaded))
+        throw error;
       if (error instanceof Fault && error.code === 'unavailable') return 'unavailable';
       throw error;
     }

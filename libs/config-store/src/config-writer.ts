@@ -207,7 +207,7 @@ export class ConfigWriter {
     for (let race = 0; race < RACES_MAX; race++) {
       const read = await this.#authority.read(family, key);
       const current = read.document?.text === undefined ? undefined : read.document;
-      checkVersion(read, current, ifVersion);
+      checkVersion(`${family}/${key}`, read, current, ifVersion);
       const text = await addRevocations(
         this.#authority,
         { family, key, text: given, read },
@@ -266,6 +266,7 @@ export function missing(family: string, key: string): Fault {
 }
 
 function checkVersion(
+  id: string,
   read: Read,
   current: ConfigDocument | undefined,
   expected: ConfigVersion | undefined,
@@ -279,6 +280,6 @@ function checkVersion(
     throw new Fault('failed_precondition', detail, { reason: 'version_mismatch' });
   }
   const actual = formatVersion(lost?.version ?? version);
-  const detail = `the document has version ${actual}, not ${formatVersion(expected)}`;
+  const detail = `${id} has version ${actual}, not ${formatVersion(expected)}; read it again, and retry`;
   throw new Fault('failed_precondition', detail, { reason: 'version_mismatch' });
 }

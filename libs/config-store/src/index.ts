@@ -1,3 +1,4 @@
+export { Fault, type FaultCode } from '@ringwatch/kernel';
 export { defineNamespace, type NamespaceDefinition } from './define-namespace.ts';
 export type { FamilySchema, FamilySchemas } from './family-schema.ts';
 export { DOCUMENT_BYTES_MAX, DOCUMENTS_MAX, type Namespace } from './namespace.ts';

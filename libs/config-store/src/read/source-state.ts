@@ -12,9 +12,11 @@ export class SourceState {
   readonly #contactedAtMs = new Map<string, number>();
   #isAwaited = true;
 
+  /** @param onOutage is called with the first fault, and with undefined when all scopes respond again. */
   constructor(
     private readonly source: SourceStatus['source'],
     private readonly logger: Logger,
+    private readonly onOutage?: (detail: string | undefined) => void,
   ) {}
 
   get status(): SourceStatus {
@@ -35,13 +37,14 @@ export class SourceState {
   }
 
   recordContact(scope: string, families: readonly string[], atMs: number): void {
-    this.#faults.delete(scope);
+    if (this.#faults.delete(scope) && this.#faults.size === 0) this.onOutage?.(undefined);
     this.#denied.delete(scope);
     if (families.length > 0) this.#isAwaited = false;
     for (const family of families) this.#contactedAtMs.set(family, atMs);
   }
 
   recordFault(scope: string, detail: string): void {
+    if (this.#faults.size === 0) this.onOutage?.(detail);
     this.#faults.set(scope, detail);
     this.errors++;
   }
