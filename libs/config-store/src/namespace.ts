@@ -105,7 +105,7 @@ export class Namespace<S extends FamilySchemas = FamilySchemas> {
     const { onlyKey } = this.definitionOf(family);
     if (typeof key !== 'string' || !DOCUMENT_KEY.test(key)) {
       const given = JSON.stringify(typeof key === 'string' ? key.slice(0, 128) : typeof key);
-      const detail = `invalid document key ${given}: use 1 to 128 letters, digits, dots, dashes and underscores`;
+      const detail = `invalid key ${given}: use 1 to 128 letters, digits, dots, dashes and underscores`;
       throw new Fault('invalid_argument', detail, { reason: 'document_key_invalid' });
     }
     if (onlyKey !== undefined && key !== onlyKey) {
