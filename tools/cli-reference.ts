@@ -24,33 +24,24 @@ interface Help {
 interface Sources {
   readonly createProgram: () => Command;
   readonly PROCESS_COMMANDS: ReadonlyMap<string, unknown>;
-  readonly EXAMPLES: Readonly<Record<string, unknown>>;
-  readonly formatExamples: (examples: unknown) => string;
 }
 
 export async function cliPage(): Promise<string> {
   const entry = `
     export { createProgram } from './apps/cli/src/program.ts';
     export { PROCESS_COMMANDS } from './apps/cli/src/process-commands.ts';
-    export { EXAMPLES } from './apps/cli/src/help/examples.ts';
-    export { formatExamples } from './apps/cli/src/help/format-examples.ts';
   `;
-  const sources = (await importSources(entry, ['commander'])) as Sources;
-  const { createProgram, PROCESS_COMMANDS, EXAMPLES, formatExamples } = sources;
+  const { createProgram, PROCESS_COMMANDS } = (await importSources(entry, ['commander'])) as Sources;
   const program = createProgram();
   const commands = program.commands.filter((command) => !PROCESS_COMMANDS.has(command.name()));
   const startUsage = readFileSync(START_USAGE, 'utf8').replace('COMMAND', 'ringwatch start');
-  const processes = [...PROCESS_COMMANDS.keys()].map((name) => {
-    const usage = name === 'start' ? startUsage : `Usage: ringwatch ${name} [flags]\n`;
-    return section(['ringwatch', name], usage + formatExamples(EXAMPLES[name]));
-  });
   const helps = commands.flatMap((command) => listHelps(command, ['ringwatch']));
   const shared = findSharedOptions(helps.map(({ text }) => text));
   return [
     INTRODUCTION,
     section(['Shared options'], formatSharedOptions(shared, HELP_WIDTH)),
     section(['ringwatch'], helpOf(program)),
-    ...processes,
+    section(['ringwatch', 'start'], startUsage),
     ...helps.map(({ words, text }) => section(words, withoutSharedOptions(text, shared, HELP_WIDTH))),
   ].join('\n');
 }
@@ -62,15 +53,21 @@ function listHelps(command: Command, parents: readonly string[]): Help[] {
   return isOnlyGroup ? children : [{ words, text: withoutPlainUsage(helpOf(command)) }, ...children];
 }
 
-/** Omits `--help`, which every command has. */
+/** Omits the examples, and the lines that other sections repeat: `--help`, subcommands and inherited options. */
 function helpOf(command: Command): string {
-  const help = command.configureHelp({ ...command.configureHelp(), helpWidth: HELP_WIDTH }).helpInformation();
-  return help.replace(/^ {2}-h, --help .*\n/m, '').replace(/\nOptions:\n(?=\n|$)/, '');
+  const settings = { ...command.configureHelp(), helpWidth: HELP_WIDTH, showGlobalOptions: false };
+  return command
+    .configureHelp(settings)
+    .helpInformation()
+    .replace(/^ {2}-h, --help .*\n/m, '')
+    .replace(/\nOptions:\n(?=\n|$)/, '')
+    .replace(/\nCommands:\n(?: .*\n)*/, '')
+    .replace(/\nExamples:\n[^]*/, '');
 }
 
 /** Omits a usage line without arguments, which would repeat the heading. */
 function withoutPlainUsage(help: string): string {
-  return help.replace(/^Usage: [a-z -]+ \[options\]\n\n/, '');
+  return help.replace(/^Usage: [a-z -]+ \[options\]( \[command\])?\n\n/, '');
 }
 
 function section(words: readonly string[], help: string): string {
@@ -81,21 +78,19 @@ const INTRODUCTION = `# CLI
 
 \`node tools/generate.mjs\` generates this page from the output of \`--help\`. Do not edit it.
 
-Run the command as \`npx ringwatch\` in a clone, or in the directory where you
-[installed](../operations/install.md) the package. The flags of the server commands and the agent are in the
-[flags reference](flags.md). See also the [exit codes](../operations/processes.md#exit-codes).
+\`ringwatch help COMMAND\` also prints examples. The [flags reference](flags.md) covers \`broker\`,
+\`gateway\`, \`config-sync\` and \`agent\`. See also the [exit codes](../operations/processes.md#exit-codes).
 Options that several commands have are described once, under [Shared options](#shared-options).
-A command without a usage line takes no arguments.
+A command without a usage line takes no arguments. A subcommand also accepts the options of its parents.
 
 With \`--json\`, a command prints one JSON object on standard output. \`watch\` and the server commands always
 print JSON lines, \`status --watch\` prints one object per refresh, and \`store export -\` prints only the
-reports. Errors, warnings and progress are text on standard error. On a terminal, a command that runs for
-more than a second shows its progress on one line.
+reports. Errors, warnings and progress are text on standard error.
 
 Every time range is \`--start\` and \`--end\`. A time is \`now\`, an offset such as \`now-1h30m\` or
 \`now+2h\`, Unix seconds, or ISO 8601, which is UTC without an offset. The former flags \`--since\` and
 \`--until\` also accept an age such as \`90d\`.
 
-[\`ringwatch completion\`](#ringwatch-completion) completes commands, flags and their values. The script
-needs \`ringwatch\` on the \`PATH\`. It embeds the commands, so load it again after an upgrade.
+The script of [\`ringwatch completion\`](#ringwatch-completion) needs \`ringwatch\` on the \`PATH\`.
+It embeds the commands, so load it again after an upgrade.
 `;

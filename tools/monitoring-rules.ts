@@ -69,11 +69,7 @@ export async function rulesPage(groups: RuleGroups): Promise<string> {
   const { GATEWAY_ALERTS } = (await importSources(`
     export { GATEWAY_ALERTS } from './libs/internal/alerts/alerting/src/cluster-watch.ts';
   `)) as GatewaySources;
-  const sections = Array.from(groups, ([name, rules]) =>
-    [`## ${name}`, `Evaluated every ${durationOf(rules[0].intervalMs)}.`, ...rules.map(sectionOf)].join(
-      '\n\n',
-    ),
-  );
+  const sections = Array.from(groups, ([name, rules]) => formatGroup(name, rules));
   const gatewayAlerts = GATEWAY_ALERTS.map(
     ({ name, summary, description }) => `### ${name}\n\n${summary}. ${description}`,
   );
@@ -89,7 +85,8 @@ This page lists every alert that ringwatch sends by default, with its severity, 
 [Metrics](metrics.md) defines the metrics that they use.
 [Monitor ringwatch](../operations/monitoring.md#built-in-rules) explains their limits.
 
-An alert that is marked *strict only* is a [warning](../operations/monitoring.md#warnings) of
+An alert has the severity \`warning\`, unless its entry states another.
+An alert or a group that is marked *strict only* is a [warning](../operations/monitoring.md#warnings) of
 \`ringwatch health\`: it fails that command only with \`--strict\`.`;
 
 const GATEWAY_INTRODUCTION = `## ringwatch-gateway
@@ -103,17 +100,31 @@ const TEST_ALERT = `## Test notifications
 
 \`ringwatch alerts test\` sends this alert to the receivers, with the severity \`info\`. It needs no action.`;
 
-function sectionOf({ name, forMs, keepFiringForMs, labels, annotations, isWarning }: Rule): string {
-  const timing = forMs === 0 ? 'Fires immediately' : `Fires after ${durationOf(forMs)}`;
-  const kept = keepFiringForMs === 0 ? '' : `, and keeps firing for ${durationOf(keepFiringForMs)}`;
-  const strict = isWarning ? ', *strict only*' : '';
-  const description = withoutTemplates(annotations['description'] ?? '');
-  return `### ${name}\n\n${timing}${kept}. Severity \`${labels['severity']}\`${strict}.\n${description}`;
+/** The group's introduction has the properties that all its rules share. */
+function formatGroup(name: string, rules: readonly [Rule, ...Rule[]]): string {
+  const [first] = rules;
+  const isKeptAlike = rules.every((rule) => rule.keepFiringForMs === first.keepFiringForMs);
+  const isStrict = rules.every((rule) => rule.isWarning);
+  const introduction = [`Evaluated every ${durationOf(first.intervalMs)}.`];
+  if (isKeptAlike && first.keepFiringForMs > 0)
+    introduction.push(`Each alert keeps firing for ${durationOf(first.keepFiringForMs)}.`);
+  if (isStrict) introduction.push('*Strict only*.');
+  const sections = rules.map(({ name: alert, forMs, keepFiringForMs, labels, annotations, isWarning }) => {
+    const timing = forMs === 0 ? 'Fires immediately' : `Fires after ${durationOf(forMs)}`;
+    const hasOwnKeep = !isKeptAlike && keepFiringForMs > 0;
+    const properties = [
+      hasOwnKeep ? `${timing}, and keeps firing for ${durationOf(keepFiringForMs)}.` : `${timing}.`,
+    ];
+    if (labels['severity'] !== 'warning') properties.push(`Severity \`${labels['severity']}\`.`);
+    if (isWarning && !isStrict) properties.push('*Strict only*.');
+    return `### ${alert}\n\n${properties.join(' ')}\n${withoutTemplates(annotations['description'] ?? '')}`;
+  });
+  return [`## ${name}`, introduction.join(' '), ...sections].join('\n\n');
 }
 
 /** Replaces each outermost conditional of a template with its `else` text. */
 function withoutTemplates(text: string): string {
-  return text.replaceAll(/\{\{ if .*?(?:\{\{ else \}\}(.*?))?(?:\{\{ end \}\})+/g, '$1');
+  return text.replaceAll(/\{\{ (?:if|with) .*?(?:\{\{ else \}\}(.*?))?(?:\{\{ end \}\})+/g, '$1');
 }
 
 function durationOf(ms: number): string {
