@@ -53,7 +53,7 @@ function listHelps(command: Command, parents: readonly string[]): Help[] {
   return isOnlyGroup ? children : [{ words, text: withoutPlainUsage(helpOf(command)) }, ...children];
 }
 
-/** Omits the examples, and the lines that other sections repeat: `--help`, subcommands and inherited options. */
+/** Omits the examples, `--help`, and the subcommands and inherited options that other sections have. */
 function helpOf(command: Command): string {
   const settings = { ...command.configureHelp(), helpWidth: HELP_WIDTH, showGlobalOptions: false };
   return command
