@@ -9,11 +9,13 @@ import { checkHours, checkReports, checkSamples } from '../ageing/fleet-checks.t
 import { FleetFeed } from '../ageing/fleet-feed.ts';
 import { DAY_MS, FleetModel, HOUR_MS } from '../ageing/fleet-model.ts';
 import { measureSteadyStore, measureStore } from '../ageing/store-usage.ts';
+import { confirmClock } from '../confirm-clock.ts';
 import { SmallDisk } from '../durability/failing-disk.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
+import { ringwatch } from '../query/guarded-system.ts';
 import { required } from '../required-server.ts';
 import { scrape } from '../scrape.ts';
-import { listKeys } from '../storage/redis-keys.ts';
+import { expireRawReports, listKeys } from '../storage/redis-keys.ts';
 import { shiftedClockEnv, type Fixture } from './fixture.ts';
 import {
   HISTORY_START,
@@ -23,7 +25,6 @@ import {
   SINGLE_BROKER_RELEASE,
 } from './fixture-reports.ts';
 import { connect, expectAcknowledged, expectBuffered, expectSummaries, openFixture } from './read-back.ts';
-import { restoreRedis } from './redis-dump.ts';
 import { expectRecordedQueries, expectSamples } from './version-7-read-back.ts';
 import { expectLongSeries, expectRollups } from './version-8-read-back.ts';
 import { ARCHIVED_HOURS, BUILT_HOURS } from './version-8-series.ts';
@@ -102,11 +103,16 @@ async function addWindows(
   }
 }
 
-async function expectWhole(system: Launched, upgraded: Omit<Upgraded, 'dataDir' | 'storeBytes'>) {
+async function expectWhole(
+  system: Launched,
+  upgraded: Omit<Upgraded, 'dataDir' | 'storeBytes'>,
+  isMoved = false,
+) {
   const { release, version7, version8, added } = upgraded;
   const broker = connect(grpcOf(system));
   await expectAcknowledged(broker, upgraded);
-  await expectSummaries(broker, upgraded, release === SINGLE_BROKER_RELEASE ? undefined : 'hours');
+  // The summaries of a partition stay behind in a move.
+  await expectSummaries(broker, upgraded, release === SINGLE_BROKER_RELEASE || isMoved ? undefined : 'hours');
   if (version7 !== undefined) {
     await expectSamples(broker, version7);
     await expectRecordedQueries(`${system.url}prometheus`, version7);
@@ -226,11 +232,28 @@ rootTest('a conversion pauses on a short disk, and evicts nothing', TEST, async 
   }
 });
 
-async function restoreCluster({ redis }: Fixture) {
+/** The fixtures have standalone servers. This is the manual's move, which copies windows as they are. */
+async function moveToCluster({ broker }: Launched, { data }: Fixture, from: Server) {
   const cluster = await required(startRedisCluster({ replicas: 0 }));
   onTestFinished(() => cluster.stop());
-  await restoreRedis(cluster.url, redis);
-  return cluster;
+  const run = async (...words: string[]) => (await ringwatch('--data', data, ...words)).stdout;
+  const addresses = cluster.servers.map(({ url }) => new URL(url).host);
+  await run(
+    'config',
+    'put',
+    'storage-clusters/next',
+    '--value',
+    JSON.stringify({ mode: 'cluster', addresses }),
+  );
+  const { documents } = JSON.parse(await run('config', 'list', 'routes', '--json')) as {
+    documents: { key: string }[];
+  };
+  for (const { key } of documents) await run('config', 'set', `routes/${key}`, 'storageCluster=next');
+  await run('config', 'set', 'routes/all', 'hosts=*', 'storageCluster=next', '--wait');
+  await confirmClock(broker);
+  await expireRawReports(from);
+  await run('store', 'move', '--from', from.url, '--to', cluster.url, '--cluster', 'next');
+  return cluster.servers;
 }
 
 const REDIS_CASES = ['0.5.0', ...RELEASES_BEFORE_VERSION_11].flatMap((release) =>
@@ -240,20 +263,20 @@ const REDIS_CASES = ['0.5.0', ...RELEASES_BEFORE_VERSION_11].flatMap((release) =
 test.each(REDIS_CASES)('the Redis %s of %s converts once it is fit', TEST, async (mode, release) => {
   const fixture = await openFixture({ release, store: 'redis', stop: 'clean' }, SETTLED_MS);
   const server = fixture.server as Server;
-  const { url, servers } =
-    mode === 'Cluster' ? await restoreCluster(fixture) : { ...server, servers: [server] };
-  const list = async (kind: string) => (await Promise.all(servers.map((one) => listKeys(one, kind)))).flat();
-  const listOldChunks = async () =>
-    (await list('chunks')).filter((key) => Number(key.split(':').at(-1)) < fixture.stoppedAtMs / 1_000);
   const upgraded = { ...fixture, release, added: undefined };
-  const system = await launch('--data', fixture.data, '--redis', url);
+  const system = await launch('--data', fixture.data, '--redis', server.url);
   await expectWhole(system, upgraded);
-  expect(await list('block-piece')).toEqual([]);
+  const servers = mode === 'Cluster' ? await moveToCluster(system, fixture, server) : [server];
+  const listOldChunks = async () =>
+    (await Promise.all(servers.map((one) => listKeys(one, 'chunks'))))
+      .flat()
+      .filter((key) => Number(key.split(':').at(-1)) < fixture.stoppedAtMs / 1_000);
+  // The first release wrote only raw reports. Its chunks appear when the log is flushed.
+  expect((await listOldChunks()).length).toBeGreaterThanOrEqual(release === SINGLE_BROKER_RELEASE ? 0 : 1);
   for (const { port } of servers) await askRedis(port, 'config', 'set', 'appendonly', 'yes');
-  const isConverted = async () =>
-    (await list('block-piece')).length > 0 && (await listOldChunks()).length === 0;
   const untilMs = performance.now() + WAIT.timeout;
-  while (!(await isConverted()) && performance.now() < untilMs) await expectWhole(system, upgraded);
-  expect(await isConverted()).toBe(true);
-  await expectWhole(system, upgraded);
+  while ((await listOldChunks()).length > 0 && performance.now() < untilMs)
+    await expectWhole(system, upgraded, mode === 'Cluster');
+  expect(await listOldChunks()).toEqual([]);
+  await expectWhole(system, upgraded, mode === 'Cluster');
 });

@@ -2,11 +2,7 @@
  * Copies a Redis database as plain commands, which any Redis version accepts. TTLs are relative, so a
  * restored key has the lifetime that it had left when it was dumped.
  */
-import { Keyspace, type KeyRef } from '@ringwatch/redis-keyspace';
-import { Cluster, Redis } from 'ioredis';
-
-const BARE = new Keyspace();
-const TAGGED = new Keyspace({ profile: 'tagged' });
+import { Redis } from 'ioredis';
 
 export interface RedisKey {
   readonly key: string;
@@ -28,12 +24,10 @@ export async function dumpRedis(url: string): Promise<RedisKey[]> {
   }
 }
 
-/** A Redis Cluster gets the keys with their hash tags. */
 export async function restoreRedis(url: string, dump: readonly RedisKey[]): Promise<void> {
-  const [, seed] = /^redis-cluster:\/\/([^,]+)/.exec(url) ?? [];
-  const redis = seed === undefined ? new Redis(url) : new Cluster([seed]);
+  const redis = new Redis(url);
   try {
-    for (const { key, ttlMs, commands } of seed === undefined ? dump : dump.flatMap(toTagged)) {
+    for (const { key, ttlMs, commands } of dump) {
       for (const [name, ...args] of commands)
         await redis.call(name, key, ...args.map((arg) => Buffer.from(arg, 'base64')));
       if (ttlMs > 0) await redis.pexpire(key, ttlMs);
@@ -41,23 +35,6 @@ export async function restoreRedis(url: string, dump: readonly RedisKey[]): Prom
   } finally {
     redis.disconnect();
   }
-}
-
-function toTagged({ key, ttlMs, commands }: RedisKey): RedisKey[] {
-  const ref = BARE.parse(key) as KeyRef;
-  if (ref.kind === 'watermark' || ref.kind === 'canary')
-    return TAGGED.beacons.map((beacon) => ({
-      key: TAGGED.build({ ...ref, beacon } as KeyRef),
-      ttlMs,
-      commands,
-    }));
-  if (ref.kind !== 'report-index') return [{ key: TAGGED.build(ref), ttlMs, commands }];
-  // Each second argument is the key of a report.
-  const tag = (arg: string, i: number): string =>
-    i % 2 === 0 ? arg : btoa(TAGGED.build(BARE.parse(atob(arg)) as KeyRef));
-  return [
-    { key: TAGGED.build(ref), ttlMs, commands: commands.map(([name, ...args]) => [name, ...args.map(tag)]) },
-  ];
 }
 
 async function commandsOf(redis: Redis, key: string): Promise<RedisKey['commands']> {
