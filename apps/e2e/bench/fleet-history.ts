@@ -10,8 +10,9 @@
  *    before that work as `loaded`, and after it as `derived-VERSION`. Delete a stage to build it again.
  * 3. A run serves a copy of the folder, without new reports, self-reports or built-in rules.
  * 4. A row sends the requests of a page as a browser does, past the result caches. The servers take turns,
- *    and a figure is the median of three rounds. It has the CPU of the broker, the gateway and Redis,
- *    including their idle CPU. A ratio is ringwatch's figure over that of the server in `against`.
+ *    and a figure is the median of three rounds, after two cold ones. It has the CPU of the broker, the
+ *    gateway and Redis, including their idle CPU. A ratio is ringwatch's figure over that of the server in
+ *    `against`.
  * 5. The baseline gets the requests of its own pages. The peers get the PromQL rows, and VictoriaMetrics also
  *    the fleet page of release 0.4.0.
  * 6. The row `rule` times the evaluations of a five-minute CPU rate of all hosts: alone, and while the four

@@ -58,15 +58,16 @@ interface Usage {
 }
 
 /** By job, checkout and store. */
-const laterWork = new Map<string, LaterWork>();
+const laterWork = new Map<string, Promise<LaterWork>>();
 
 async function laterSecondsOf(model: HostModel, { name, copies }: FleetServer): Promise<number> {
   if (copies === 0) return 0;
   const [layout, checkout = ROOT] = name.split('@');
   const hasRedis = layout === 'redis';
   const key = `${model.job} ${checkout} ${hasRedis}`;
-  const work = laterWork.get(key) ?? (await measureLaterWork(model, { checkout, hasRedis }));
-  laterWork.set(key, work);
+  const work = await laterWork.getOrInsertComputed(key, () =>
+    measureLaterWork(model, { checkout, hasRedis }),
+  );
   console.error(`fleet: the later work of ${name}, in seconds per sample: ${JSON.stringify(work)}`);
   return copies * (work.sealing + (hasFlush ? 0 : work.flush));
 }
@@ -132,11 +133,12 @@ async function compare(loadName: string): Promise<void> {
   } finally {
     await Promise.all(contenders.map(({ server }) => server.stop()));
   }
+  const later = await Promise.all(contenders.map(({ server, load }) => laterSecondsOf(load.model, server)));
   const cpu = new Map<string, number>();
   const memory = new Map<string, number>();
   for (const [i, { server, load }] of contenders.entries()) {
     const { cpuSeconds, samples, memoryMib } = usages[i] as Usage;
-    cpu.set(server.name, 1e6 * (cpuSeconds / samples + (await laterSecondsOf(load.model, server))));
+    cpu.set(server.name, 1e6 * (cpuSeconds / samples + (later[i] as number)));
     memory.set(server.name, (memoryMib * 1_024) / (hosts * load.model.series.length));
   }
   print(`${loadName}, CPU`, 's per million samples', cpu);

@@ -11,7 +11,7 @@ import { settled } from '../../src/cluster/cluster-state.ts';
 import { scrape } from '../../src/scrape.ts';
 import { until } from '../../src/until.ts';
 import { countStoredReports, type Endpoint } from './client.ts';
-import { resume, type Subject } from './stages.ts';
+import { finalise, resume, type Subject } from './stages.ts';
 import type { System } from './system.ts';
 
 const CONVERSION = { timeoutMs: 2_400_000, intervalMs: 1_000 };
@@ -52,10 +52,13 @@ export async function serve(subject: Subject, stage: string, deployment: Deploym
   const gatewayFlags = [...brokers.map(({ grpc }) => `--brokers=${grpc}`), '--no-evaluate-rules'];
   const gateway = await system.startApp('visualization-gateway', gatewayFlags);
   const endpoint = { url: gateway.http, prometheusUrl: `${gateway.http}/prometheus` };
-  if (deployment.isConverting) await awaitConversion(broker);
-  const found = await countStoredReports(endpoint, history);
   const expected = history.hosts.reduce((sum, host) => sum + history.countReports(host), 0);
-  if (found !== expected) throw new Error(`a query of ${stage} found ${found} of ${expected} reports`);
+  const check = async (): Promise<void> => {
+    const found = await countStoredReports(endpoint, history);
+    if (found !== expected) throw new Error(`a query of ${stage} found ${found} of ${expected} reports`);
+  };
+  await check();
+  if (deployment.isConverting) await convert(subject, broker).then(check);
   // The gateway rotates its queries, and a broker loads its head after the first.
   for (let i = 1; i < brokers.length; i++) await countStoredReports(endpoint, history);
   if (!deployment.isConverting) await Promise.all(brokers.map((one) => system.settle(one)));
@@ -72,10 +75,15 @@ export async function serve(subject: Subject, stage: string, deployment: Deploym
   };
 }
 
-async function awaitConversion({ http }: ChildApp): Promise<void> {
+async function convert(subject: Subject, broker: ChildApp): Promise<void> {
+  await finalise(subject, broker);
   const startMs = performance.now();
   const isConverted = async (): Promise<boolean> => {
-    const [bytes, backlog] = await scrape(http, 'ringwatch_bucket_bytes', 'ringwatch_bucket_backlog_seconds');
+    const [bytes, backlog] = await scrape(
+      broker.http,
+      'ringwatch_bucket_bytes',
+      'ringwatch_bucket_backlog_seconds',
+    );
     return bytes !== 0 && backlog === 0;
   };
   await until('the conversion', isConverted, CONVERSION);

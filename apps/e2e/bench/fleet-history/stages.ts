@@ -10,6 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import type { ChildApp } from '@ringwatch/testing';
 import { LeapingClock } from '../../src/ageing/leaping-clock.ts';
 import { scrape } from '../../src/scrape.ts';
 import { until } from '../../src/until.ts';
@@ -64,7 +65,7 @@ export async function prepareFolder(subject: Subject, root: string): Promise<str
   const { CLUSTER_VERSION: version } = await importFrom(subject.checkout, '@ringwatch/cluster');
   const loaded = await prepareLoaded(subject, root);
   const derived = join(root, `derived-${version}`);
-  await buildOnce(derived, (folder) => derive(subject, loaded, folder, version));
+  await buildOnce(derived, (folder) => derive(subject, loaded, folder));
   return derived;
 }
 
@@ -94,13 +95,19 @@ async function load(subject: Subject, folder: string): Promise<void> {
   if (!hasRedis) await writeRawBlocks(checkout, blocksFolderOf(folder), history);
 }
 
-async function derive(subject: Subject, loaded: string, folder: string, version: number): Promise<void> {
+/** A broker raises the cluster version only after some minutes, and a baseline may never do so. */
+export async function finalise({ checkout }: Subject, { http }: ChildApp): Promise<void> {
+  const { CLUSTER_VERSION: version } = await importFrom(checkout, '@ringwatch/cluster');
+  // The request fails until the broker has recorded its own version.
+  const isRaised = async (): Promise<boolean> =>
+    (await fetch(`${http}/api/v1/cluster/version/${version}`, { method: 'PUT' })).ok;
+  await until(`cluster version ${version}`, isRaised);
+}
+
+async function derive(subject: Subject, loaded: string, folder: string): Promise<void> {
   const { system, nowMs } = await resume(subject, loaded, folder);
   const broker = await system.startBroker(LOAD_FLAGS);
-  // A baseline may not raise its version by itself. The request fails until it has recorded its own version.
-  const finalise = async (): Promise<boolean> =>
-    (await fetch(`${broker.http}/api/v1/cluster/version/${version}`, { method: 'PUT' })).ok;
-  await until(`cluster version ${version}`, finalise);
+  await finalise(subject, broker);
   // The raw blocks have bypassed the log, as those of a restore do.
   const paths = Array.from({ length: PARTITIONS }, (_, partition) => `partitions/${partition}/adopt`);
   for (const path of subject.hasRedis ? [] : [...paths, 'settle']) {
