@@ -71,6 +71,30 @@ test('when a node exits, all of its groups elect new leaders before an election 
   expect(led).toEqual([GROUPS / 2, GROUPS / 2]);
 });
 
+const SKEWS_MS = [0, 30, 70, 90, 100, 110, 130, 200];
+
+test.each(SKEWS_MS.flatMap((skewMs) => ['equal', 'shorter', 'longer'].map((log) => ({ skewMs, log }))))(
+  'a survivor that sees the reset $skewMs ms later, with a log that is $log, costs no election timeout',
+  async ({ skewMs, log }) => {
+    const { hub, nodes, handlers, pass } = cluster();
+    const [first, ...others] = nodes as [MultiRaft, ...MultiRaft[]];
+    for (const group of first.groups()) group.campaign();
+    await pass(500);
+    if (log !== 'equal') hub.cut(1, log === 'shorter' ? 3 : 2);
+    for (const group of first.groups()) group.propose(Uint8Array.of(1)).catch(() => undefined);
+    await pass(50);
+    for (const { nodeId } of others) hub.cut(1, nodeId);
+    void first.close();
+    handlers.get(2)?.onUnreachable(1, true);
+    await pass(skewMs);
+    handlers.get(3)?.onUnreachable(1, true);
+    await pass(400);
+    expect(others.flatMap((node) => [...node.groups()].filter(({ isLeader }) => isLeader))).toHaveLength(
+      GROUPS,
+    );
+  },
+);
+
 test('a read in flight when the leader exits is confirmed by the next leader', async () => {
   const { nodes, pass } = cluster();
   const [first, ...others] = nodes as [MultiRaft, ...MultiRaft[]];

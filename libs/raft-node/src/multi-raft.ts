@@ -17,8 +17,9 @@
  * Tested by hand-over.spec.ts, lost-leader.spec.ts, group/full-disk.spec.ts and the simulation in
  * libs/internal/testing/src/raft-simulation.
  */
-import { Fault, randomBelow, silentLogger, type Clock, type Logger, type Random } from '@ringwatch/kernel';
+import { Fault, silentLogger, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { NONE, type NodeId } from '@ringwatch/raft';
+import { EarlyCampaigns } from './early-campaigns.ts';
 import type { GroupContext, TurnTaker } from './group/group-context.ts';
 import { checkGroupOptions, FIRST_INDEX, type GroupOptions } from './group/group-options.ts';
 import { groupStopped } from './group/group-refusals.ts';
@@ -68,8 +69,7 @@ export class MultiRaft implements GroupContext {
   readonly #logger: Logger;
   readonly #groups = new Map<GroupId, RaftGroup>();
   readonly #awake = new Set<TurnTaker>();
-  /** Groups with a scheduled campaign. */
-  readonly #campaigning = new Set<RaftGroup>();
+  readonly #campaigns: EarlyCampaigns;
   /** Callbacks queued by `soon`. */
   #soon: (() => void)[] = [];
   /** Callbacks that wait for the next sync. */
@@ -101,6 +101,8 @@ export class MultiRaft implements GroupContext {
     this.nodeId = options.nodeId;
     this.transport = options.transport;
     this.timing = timingOf(options, options.random);
+    const isRunning = (): boolean => !this.#closed && this.#broken === undefined;
+    this.#campaigns = new EarlyCampaigns({ ...options, timing: this.timing, isRunning });
     options.transport.start({
       onMessages: (_from, messages) => this.#receive(messages),
       onUnreachable: (peer, reset) => this.#unreachable(peer, reset),
@@ -341,48 +343,12 @@ export class MultiRaft implements GroupContext {
   #unreachable(peer: NodeId, reset: boolean): void {
     for (const group of this.#groups.values()) {
       group.reportUnreachable(peer);
-      if (reset && group.leaderReset(peer)) this.#campaignStaggered(group, peer);
+      if (reset && group.leaderReset(peer)) this.#campaigns.afterReset(group, peer);
     }
   }
 
-  /**
-   * All members see the leader's connection reset at the same time. They campaign at staggered times, in an
-   * order that differs per group, because a split vote would cost an election timeout.
-   */
-  #campaignStaggered(group: RaftGroup, lost: NodeId): void {
-    const { tickMs, heartbeatTicks } = this.timing;
-    const { voters } = group.status().confState;
-    const staying = voters.filter((id) => id !== lost).toSorted((a, b) => a - b);
-    if (!staying.includes(this.nodeId)) return;
-    const turn = (staying.indexOf(this.nodeId) + group.id) % staying.length;
-    // The first candidate also waits briefly, so that the others see the reset before its request.
-    const delayMs = turn * tickMs * heartbeatTicks + randomBelow(this.#options.random, Math.ceil(tickMs));
-    this.#campaignAfter(group, delayMs);
-  }
-
-  /**
-   * When a peer becomes reachable, leaderless groups campaign without waiting for an election timeout. The
-   * delay is longer than after a reset, because members return one by one and elections should not overlap.
-   */
   #reachable(): void {
-    const { tickMs, electionTicks } = this.timing;
-    const withinMs = Math.ceil((tickMs * electionTicks) / 2);
-    for (const group of this.#groups.values())
-      if (group.lead === NONE) this.#campaignAfter(group, randomBelow(this.#options.random, withinMs));
-  }
-
-  /**
-   * Campaigns after `delayMs`, unless the group then has a leader, or a higher term from another election.
-   */
-  #campaignAfter(group: RaftGroup, delayMs: number): void {
-    if (this.#campaigning.has(group)) return;
-    const { term } = group;
-    this.#campaigning.add(group);
-    this.#options.clock.after(delayMs, () => {
-      this.#campaigning.delete(group);
-      if (this.#closed || this.#broken !== undefined || group.lead !== NONE || group.term !== term) return;
-      group.campaign();
-    });
+    for (const group of this.#groups.values()) this.#campaigns.afterReturn(group);
   }
 
   #armTick(delayMs: number): void {

@@ -59,6 +59,7 @@ export class RaftGroup implements TurnTaker {
   #failed: Fault | undefined;
   /** A MsgTimeoutNow deferred until all is applied: the core ignores it while a change is unapplied. */
   #deferredTimeoutNow: Message | undefined;
+  #refusedTerm = 0;
   #elections = 0;
   #snapshotsReceived = 0;
 
@@ -276,6 +277,7 @@ export class RaftGroup implements TurnTaker {
   step(message: Message): void {
     // Drop entries that the log has no capacity for. The leader resends them later.
     if (message.type === 'MsgApp' && message.entries.length > 0 && this.#log.refusesLeader) return;
+    if (message.type === 'MsgVoteResp' && message.reject) this.#refusedTerm = message.term;
     if (message.type === 'MsgTimeoutNow' && this.#applied < this.#node.committed)
       this.#deferredTimeoutNow = message;
     else this.#guarded(() => this.#node.step(message));
@@ -309,6 +311,11 @@ export class RaftGroup implements TurnTaker {
     if (this.#node.softState.lead !== peer) return false;
     this.#guarded(() => this.#node.forgetLeader());
     return true;
+  }
+
+  /** For MultiRaft: the term of the latest election in which a voter refused this node, or 0. */
+  get refusedTerm(): number {
+    return this.#refusedTerm;
   }
 
   /** Called by MultiRaft to process the pending input. */
