@@ -47,6 +47,7 @@ export {
 export { checkRecords, RecordCheck, recordFault } from './block/check-block.ts';
 export {
   gatherBlock,
+  joinBlocks,
   selectedBytes,
   selectRecords,
   type GatherOptions,

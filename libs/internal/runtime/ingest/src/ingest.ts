@@ -34,12 +34,15 @@ import type { IngestResult } from './ingest-result.ts';
 import { toItemFault, type ItemRefusal } from './item-fault.ts';
 import type { IngestPartitions, IngestSettings } from './ports.ts';
 import type { RecentDrops } from './recent-drops.ts';
+import { isJoinable, ReportJoiner, type StoredRequest } from './report-joiner.ts';
 import {
+  policyIndexAt,
   RequestWriter,
   reservedHostFault,
   senderOf,
   type Checked,
   type HostPolicy,
+  type Policies,
   type WriteProtocol,
 } from './request-writer.ts';
 import { refuseReportsWithParts } from './reserved-label.ts';
@@ -84,6 +87,7 @@ export class Ingest {
   /** A clock that ignores wall clock jumps unless the senders' timestamps confirm them. */
   readonly #steady: LeaderClock;
   readonly #samples: SampleWriter;
+  readonly #joiner: ReportJoiner;
 
   constructor(private readonly options: IngestOptions) {
     const { clock, partitions } = options;
@@ -93,6 +97,7 @@ export class Ingest {
     );
     this.#steady = new LeaderClock(clock, Math.max(...times));
     this.#samples = new SampleWriter(partitions, clock, options.dropRules, options.meter);
+    this.#joiner = new ReportJoiner(partitions, (block, policies) => this.#storeBlock(block, policies));
     this.#json = new JsonReportDecoder(this.#schemas, () => options.settings.current.limits);
   }
 
@@ -133,7 +138,7 @@ export class Ingest {
     const items = Array.isArray(body) ? body : [body];
     const nowSeconds = this.options.clock.nowMs() / 1_000;
     const reports = items.map((item) => this.#decode(item, nowSeconds));
-    const result = await this.#storeReports(reports, policy);
+    const { statuses: _, ...result } = await this.#storeReports(reports, policy);
     const first = result.refusals[0];
     if (first !== undefined && result.refusals.length === items.length) throw first.fault;
     return result;
@@ -168,9 +173,12 @@ export class Ingest {
     return result;
   }
 
-  #storeMessages({ block, schemas, reports }: Batch, policy?: HostPolicy): Promise<IngestResult> {
+  #storeMessages({ block: bytes, schemas, reports }: Batch, policy?: HostPolicy): Promise<IngestResult> {
+    const block = bytes && new Block(bytes);
+    if (block !== undefined && isJoinable(block, policy)) return this.#joiner.add(block, policy);
+    this.#joiner.flush();
+    if (block !== undefined) return this.#storeBlock(block, [policy]);
     const { limits } = this.options.settings.current;
-    if (block !== undefined) return this.#storeBlock(new Block(block), policy);
     const resolved = resolveSchemas(schemas, this.#schemas, limits);
     const items = reports.map((report) => fromWire(report, resolved));
     return this.#storeReports(items, policy);
@@ -195,7 +203,7 @@ export class Ingest {
   }
 
   /** Validates decoded reports, encodes the valid ones as a block, and stores it. */
-  #storeReports(items: readonly (Report | Fault)[], policy?: HostPolicy): Promise<IngestResult> {
+  #storeReports(items: readonly (Report | Fault)[], policy?: HostPolicy): Promise<StoredRequest> {
     const nowMs = this.options.clock.nowMs();
     const limits = this.#limits(nowMs, policy);
     const outcomes = items.map((item, i): Fault | undefined => {
@@ -208,40 +216,42 @@ export class Ingest {
     const positions = outcomes.flatMap((fault, i) => (fault === undefined ? [i] : []));
     const block = new Block(encodeBlock(good, () => true));
     const schemas = [...new Map(good.map(({ schema }) => [schema.hash, schema])).values()];
-    return this.#store({ block, schemas, positions, outcomes, policy });
+    return this.#store({ block, schemas, positions, outcomes, policies: [policy] });
   }
 
-  #storeBlock(block: Block, policy?: HostPolicy): Promise<IngestResult> {
+  #storeBlock(block: Block, policies: Policies): Promise<StoredRequest> {
     const nowMs = this.options.clock.nowMs();
-    const limits = this.#limits(nowMs, policy);
+    const limits = this.#limits(nowMs, policies[0]);
+    const reportsMax = limits.reportsPerRequestMax * policies.length;
     const schemas = resolveSchemas(block.schemas, this.#schemas, limits);
     const checks = checkRecords(block, schemas, limits, nowMs);
     const outcomes: (Fault | undefined)[] = [];
     for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
-      if (i >= limits.reportsPerRequestMax) outcomes.push(surplusFault(limits.reportsPerRequestMax));
+      if (i >= reportsMax) outcomes.push(surplusFault(reportsMax));
       else if (checks[i] === RecordCheck.good) outcomes.push(undefined);
       else outcomes.push(recordFault(block, at, schemas, limits, nowMs));
     }
-    return this.#store({ block, schemas, positions: undefined, outcomes, policy });
+    return this.#store({ block, schemas, positions: undefined, outcomes, policies });
   }
 
   /** Submits each record that has no fault yet to its partition. */
-  async #store(checked: Checked): Promise<IngestResult> {
+  async #store(checked: Checked): Promise<StoredRequest> {
     const { partitions, settings, onResult, dropRules, acceptsSystemHosts = false } = this.options;
     // A backup may have reports from before the label was reserved.
     if (settings.isRestoring !== true) refuseReportsWithParts(checked);
     const request = dropRules?.filterReports(checked) ?? checked;
-    const { block, outcomes, policy } = request;
-    if (block.count > 0)
-      this.#steady.heard(block.hostIdAt(block.start), block.timestampAt(block.start) * 1_000);
+    const { block, outcomes, policies } = request;
+    // One report of each sender.
+    for (let at = block.start, i = 0; at < block.end && i < policies.length; at = block.next(at), i++)
+      this.#steady.heard(block.hostIdAt(at), block.timestampAt(at) * 1_000);
     const nowMs = Math.min(this.options.clock.nowMs(), this.#steady.nowMs());
     const writer = new RequestWriter(partitions, request);
-    await writer.write((at, hostId) =>
+    await writer.write((at, hostId, policy) =>
       !acceptsSystemHosts && hasSystemPrefix(hostId)
         ? reservedHostFault()
         : (policy?.hostFault?.(block.hostIdAt(at)) ?? this.#expiredFault(block, at, nowMs)),
     );
-    const { duplicates, late, applied } = writer;
+    const { duplicates, late, applied, statuses } = writer;
     const refusals: ItemRefusal[] = [];
     outcomes.forEach((fault, index) => fault !== undefined && refusals.push({ index, fault }));
     const accepted = outcomes.length - refusals.length - duplicates - late;
@@ -250,8 +260,10 @@ export class Ingest {
     if (error !== undefined) this.options.logger?.error({ error }, 'reports failed with an internal error');
     onResult(result);
     this.options.meter?.countReports(checked.block, request);
-    this.options.drops?.recordReports(result, senderOf(policy));
-    return result;
+    const bySender = Map.groupBy(refusals, ({ index }) => policies[policyIndexAt(policies, index)]);
+    for (const [policy, own] of bySender)
+      this.options.drops?.recordReports({ ...result, refusals: own }, senderOf(policy));
+    return { ...result, statuses };
   }
 
   #expiredFault(block: Block, at: number, nowMs: number): Fault | undefined {

@@ -37,6 +37,14 @@ export function senderOf(policy: HostPolicy | undefined): string {
   return policy?.sender ?? UNKNOWN_CLIENT;
 }
 
+/** The policy of a whole request, or that of each of its items if it joins the reports of several senders. */
+export type Policies = readonly (HostPolicy | undefined)[];
+
+/** Returns the index of the policy that applies to the request's item at `position`. */
+export function policyIndexAt(policies: Policies, position: number): number {
+  return policies.length === 1 ? 0 : position;
+}
+
 /** The records of a request after validation. */
 export interface Checked {
   readonly block: Block;
@@ -45,7 +53,8 @@ export interface Checked {
   readonly positions: readonly number[] | undefined;
   /** The fault of each request item. Faults from partitions are added after submission. */
   readonly outcomes: (Fault | undefined)[];
-  readonly policy: HostPolicy | undefined;
+  /** A request with several policies must have only one partition, of which this broker has a replica. */
+  readonly policies: Policies;
 }
 
 type Selected = ReturnType<typeof selectRecords> extends Map<number, infer S> ? S : never;
@@ -56,6 +65,8 @@ const SUBMITTED_BYTES_MAX = 1024 * 1024;
 export class RequestWriter {
   duplicates = 0;
   late = 0;
+  /** The `ReportStatus` of each request item that has no fault. */
+  readonly statuses: Uint8Array;
   readonly applied: LogPosition[] = [];
   /** The indexes of the records whose hosts are new and not yet charged to the quota. */
   readonly #uncharged = new Set<number>();
@@ -63,25 +74,31 @@ export class RequestWriter {
   #mayReturn = false;
   /** The local state of each partition, looked up once per request. */
   readonly #states = new Map<number, IngestState | undefined>();
-  readonly #quota: ReportQuota;
+  /** By the index of the policy. */
+  readonly #quotas: readonly ReportQuota[];
 
   constructor(
     private readonly partitions: IngestPartitions,
     private readonly request: Checked,
   ) {
-    this.#quota = new ReportQuota(partitions.seriesBudget, senderOf(request.policy));
+    this.statuses = new Uint8Array(request.outcomes.length);
+    this.#quotas = request.policies.map((one) => new ReportQuota(partitions.seriesBudget, senderOf(one)));
   }
 
   /** @param recordFault the checks of a record that need no partition state. */
-  async write(recordFault: (at: number, hostId: Buffer) => Fault | undefined): Promise<void> {
-    const { block, policy } = this.request;
-    const newHostFault = policy?.newHostFault;
+  async write(
+    recordFault: (at: number, hostId: Buffer, policy?: HostPolicy) => Fault | undefined,
+  ): Promise<void> {
+    const { block, policies } = this.request;
+    // Only a request with one policy involves the checks of a leader.
+    const newHostFault = policies[0]?.newHostFault;
     const checks = LeaderCheck.schemaCapacity | (newHostFault === undefined ? 0 : LeaderCheck.knownHost);
     await this.#submitAll(checks, (at, i) => {
       const hostId = block.hostIdBytesAt(at);
-      if (this.#rejects(i, undefined) || this.#rejects(i, recordFault(at, hostId))) return undefined;
+      const policy = policies[this.#policyIndexOf(i)];
+      if (this.#rejects(i, undefined) || this.#rejects(i, recordFault(at, hostId, policy))) return undefined;
       const partition = this.partitions.partitionOfBytes(hostId);
-      return newHostFault === undefined || this.#admitsHost(partition, at, i) ? partition : undefined;
+      return policy?.newHostFault === undefined || this.#admitsHost(partition, at, i) ? partition : undefined;
     });
     if (this.#uncharged.size === 0) return;
     await this.#submitAll(LeaderCheck.schemaCapacity, (at, i) =>
@@ -93,7 +110,8 @@ export class RequestWriter {
 
   /** Applies the quota of new hosts to record `i`, or defers that until the leaders have responded. */
   #admitsHost(partition: number, at: number, i: number): boolean {
-    const { block, policy } = this.request;
+    const { block, policies } = this.request;
+    const policy = policies[this.#policyIndexOf(i)];
     const state = this.#stateOf(partition);
     this.#mayReturn ||= state === undefined;
     if (state === undefined || state.hosts.get(block.hostIdAt(at)) !== undefined) return true;
@@ -107,10 +125,21 @@ export class RequestWriter {
     return this.#states.get(partition);
   }
 
+  #positionOf(i: number): number {
+    return this.request.positions?.[i] ?? i;
+  }
+
+  #policyIndexOf(i: number): number {
+    return policyIndexAt(this.request.policies, this.#positionOf(i));
+  }
+
+  #quotaOf(i: number): ReportQuota {
+    return this.#quotas[this.#policyIndexOf(i)] as ReportQuota;
+  }
+
   /** Records the first fault of record `i`. @returns whether the record has a fault. */
   #rejects(i: number, fault: Fault | undefined): boolean {
-    const { outcomes, positions } = this.request;
-    return (outcomes[positions?.[i] ?? i] ??= fault) !== undefined;
+    return (this.request.outcomes[this.#positionOf(i)] ??= fault) !== undefined;
   }
 
   async #submitAll(
@@ -123,7 +152,7 @@ export class RequestWriter {
       if (partition === undefined) return undefined;
       const state = this.#stateOf(partition);
       const schema = schemas[block.schemaAt(at)] as Schema;
-      const fault = state && this.#quota.reserve(state, block.hostIdAt(at), schema);
+      const fault = state && this.#quotaOf(i).reserve(state, block.hostIdAt(at), schema);
       if (fault === undefined) return partition;
       this.#rejects(i, fault);
       return undefined;
@@ -133,16 +162,17 @@ export class RequestWriter {
     const remoteChecks = hasRemote ? checks | this.#selectShareChecks() : 0;
     for (const [partition, selection] of selected) {
       const remaining = this.#stateOf(partition) === undefined ? remoteChecks : 0;
-      for (const part of splitSelection(selection)) submitted.push(this.#submit(partition, part, remaining));
+      for (const part of splitSelection(selection, SUBMITTED_BYTES_MAX))
+        submitted.push(this.#submit(partition, part, remaining));
     }
     await Promise.all(submitted);
-    this.#quota.settle(this.applied.length > 0);
+    for (const quota of this.#quotas) quota.settle(this.applied.length > 0);
   }
 
   /** A leader does not know the client, so this broker judges its shares by the local replicas. */
   #selectShareChecks(): number {
-    const hasHostQuota = this.partitions.seriesBudget.hasHostQuota(senderOf(this.request.policy));
-    const seriesCheck = this.#quota.isInBudget ? 0 : LeaderCheck.knownSeries;
+    const hasHostQuota = this.partitions.seriesBudget.hasHostQuota(senderOf(this.request.policies[0]));
+    const seriesCheck = this.#quotaOf(0).isInBudget ? 0 : LeaderCheck.knownSeries;
     return seriesCheck | (hasHostQuota ? 0 : LeaderCheck.hostQuota);
   }
 
@@ -151,32 +181,35 @@ export class RequestWriter {
       const { index, statuses } = await this.partitions.writes.submit(partition, selection, checks);
       if (statuses.some((status) => status < CheckStatus.hostUnknown))
         this.applied.push({ partition, index });
-      statuses.forEach((status, i) => {
-        if (status !== ReportStatus.accepted) this.#count(selection.positions[i] as number, status, checks);
-      });
+      statuses.forEach((status, i) => this.#count(selection.positions[i] as number, status, checks));
     } catch (error) {
       const fault = toClientFault(toFault(error));
-      for (const i of selection.positions) this.#rejects(i, fault);
+      // The keys of new schemas count too, and those of one sender must not fail the reports of another.
+      if (fault.reason === 'entry_too_large' && selection.records.length > 1)
+        await Promise.all(splitSelection(selection, 1).map((one) => this.#submit(partition, one, checks)));
+      else for (const i of selection.positions) this.#rejects(i, fault);
     }
   }
 
   #count(i: number, status: number, checks: number): void {
+    this.statuses[this.#positionOf(i)] = status;
+    if (status === ReportStatus.accepted) return;
     if (status === ReportStatus.duplicate) this.duplicates++;
     else if (status === ReportStatus.late) this.late++;
     else if (status === CheckStatus.hostUnknown) this.#uncharged.add(i);
     else if (status !== CheckStatus.schemasFull) this.#rejects(i, statusFault(status));
-    else if (checks & LeaderCheck.knownSeries) this.#rejects(i, this.#quota.createBudgetFault());
+    else if (checks & LeaderCheck.knownSeries) this.#rejects(i, this.#quotaOf(i).createBudgetFault());
     else this.#rejects(i, schemasFullFault());
   }
 }
 
-/** Splits a large selection, in order, into parts that each fit a log entry. */
-function splitSelection(selection: Selected): readonly Selected[] {
+/** Splits a large selection, in order, into parts that end with the record that reaches `bytesMax`. */
+function splitSelection(selection: Selected, bytesMax: number): readonly Selected[] {
   const { block, records, positions } = selection;
-  if (block.bytes.length <= SUBMITTED_BYTES_MAX) return [selection];
+  if (block.bytes.length <= bytesMax) return [selection];
   const parts: Selected[] = [];
   for (let from = 0, to = 0; from < records.length; from = to) {
-    for (let bytes = 0; to < records.length && bytes < SUBMITTED_BYTES_MAX; to++) {
+    for (let bytes = 0; to < records.length && bytes < bytesMax; to++) {
       const at = records[to] as number;
       bytes += block.next(at) - at;
     }

@@ -10,7 +10,7 @@ import type { HostLoad, SenderLoad } from '@ringwatch/contracts/internal/load';
 import { RecentCounts, type Clock, type CountedRow } from '@ringwatch/kernel';
 import type { Block } from '@ringwatch/metrics';
 import { countHistograms, type HostSamples } from '@ringwatch/samples';
-import { senderOf, type Checked, type HostPolicy } from './request-writer.ts';
+import { policyIndexAt, senderOf, type Checked, type HostPolicy } from './request-writer.ts';
 
 export const METERED_SENDERS_MAX = 20_000;
 export const METERED_HOSTS_MAX = 20_000;
@@ -45,13 +45,18 @@ export class WriteMeter {
   }
 
   /** Counts the `received` reports, once those that the drop rules have kept have their outcomes. */
-  countReports(received: Block, { block, outcomes, positions, policy }: Checked): void {
-    const sender = this.#beginRequest(policy);
+  countReports(received: Block, { block, outcomes, positions, policies }: Checked): void {
+    this.#advance();
+    const senders = policies.map((policy) => this.#countRequest(policy));
+    const senderAt = (position: number) =>
+      senders[policyIndexAt(policies, position)] as CountedRow<undefined>;
     for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
-      const isRefused = outcomes[positions?.[i] ?? i] !== undefined;
-      if (!isRefused) this.#countHost(block.hostIdAt(at), countValuesAt(block, at), sender.key);
+      const position = positions?.[i] ?? i;
+      const isRefused = outcomes[position] !== undefined;
+      if (!isRefused) this.#countHost(block.hostIdAt(at), countValuesAt(block, at), senderAt(position).key);
     }
-    this.#senders.add(sender, countValues(received), SAMPLES);
+    for (let at = received.start, i = 0; at < received.end; at = received.next(at), i++)
+      this.#senders.add(senderAt(i), countValuesAt(received, at), SAMPLES);
   }
 
   /**
@@ -64,15 +69,15 @@ export class WriteMeter {
     policy: HostPolicy | undefined,
     histograms: readonly HostSamples[] = [],
   ): void {
-    const sender = this.#beginRequest(policy);
+    this.#advance();
+    const sender = this.#countRequest(policy);
     for (const { hostId, size } of kept) this.#countHost(hostId, size, sender.key);
     for (const host of histograms) this.#countHost(host.hostId, countHistograms([host]), sender.key);
     this.#senders.add(sender, total, SAMPLES);
   }
 
   read(): WriteCounts {
-    this.#senders.advance();
-    this.#hosts.advance();
+    this.#advance();
     const { windowMs } = this.#senders;
     const hosts: HostLoad[] = [];
     const heaviestHosts = new Map<string, HostLoad>();
@@ -99,9 +104,12 @@ export class WriteMeter {
     return { windowMs, hasEvicted: this.#senders.hasEvicted || this.#hosts.hasEvicted, senders, hosts };
   }
 
-  #beginRequest(policy: HostPolicy | undefined): CountedRow<undefined> {
+  #advance(): void {
     this.#senders.advance();
     this.#hosts.advance();
+  }
+
+  #countRequest(policy: HostPolicy | undefined): CountedRow<undefined> {
     const key = `${policy?.protocol ?? 'grpc'} ${senderOf(policy).slice(0, NAME_LENGTH_MAX)}`;
     const row = this.#senders.find(key) ?? this.#senders.insert(key, undefined);
     this.#senders.add(row, 1, REQUESTS);

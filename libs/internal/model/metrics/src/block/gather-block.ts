@@ -1,6 +1,6 @@
 import { assert, Fault } from '@ringwatch/kernel';
 import type { Schema } from '../schema.ts';
-import { BLOCK_HEADER_BYTES, FLAG_LATE, type Block } from './block.ts';
+import { Block, BLOCK_HEADER_BYTES, FLAG_LATE } from './block.ts';
 import { writeHeader, writeTable, type KnowsSchema } from './write-block.ts';
 
 /** A subset of the records of a block. */
@@ -88,6 +88,31 @@ export function gatherBlock(selections: readonly Selection[], options: GatherOpt
     }
   }
   return gathered;
+}
+
+/**
+ * Concatenates the schema tables and the records of blocks that are not validated yet. The tables must have
+ * fewer than 65,536 entries in all.
+ */
+export function joinBlocks(blocks: readonly Block[]): Block {
+  if (blocks.length === 1) return blocks[0] as Block;
+  const tableBytes = blocks.reduce((sum, { start }) => sum + start - BLOCK_HEADER_BYTES, 0);
+  const recordBytes = blocks.reduce((sum, { start, end }) => sum + end - start, 0);
+  const joined = Buffer.allocUnsafe(BLOCK_HEADER_BYTES + tableBytes + recordBytes);
+  const counts = { schemas: 0, records: 0, tableBytes };
+  let tableEnd = BLOCK_HEADER_BYTES;
+  let end = BLOCK_HEADER_BYTES + tableBytes;
+  for (const block of blocks) {
+    tableEnd += block.bytes.copy(joined, tableEnd, BLOCK_HEADER_BYTES, block.start);
+    const shift = end - block.start;
+    end += block.bytes.copy(joined, end, block.start);
+    for (let at = block.start; at < block.end; at = block.next(at))
+      joined.writeUInt16LE(counts.schemas + block.schemaAt(at), shift + at + 4);
+    counts.schemas += block.schemas.length;
+    counts.records += block.count;
+  }
+  writeHeader(joined, counts);
+  return new Block(joined);
 }
 
 function schemaIndexOf(
