@@ -5,7 +5,7 @@ import { HostCollector, ReportBuilder } from '@ringwatch/host-collector';
 import { sleep, type Clock, type Logger } from '@ringwatch/kernel';
 import { ALIASES_OFF_METRIC, formatSeriesKey, type Labels, type Report } from '@ringwatch/metrics';
 import { DiskBuffer, RecentIncrease, Shipper } from '@ringwatch/shipping';
-import { publishConnection, type Metrics, type Readiness } from '@ringwatch/service';
+import { framedChannels, publishConnection, type Metrics, type Readiness } from '@ringwatch/service';
 import { detectLabels, labelsOf, type AgentConfig } from './config.ts';
 import { fillDemoHistory } from './demo/fill-history.ts';
 import { DemoHost } from './demo/demo-host.ts';
@@ -65,6 +65,8 @@ export class Agent {
     });
     this.#stream = new IngestStream({
       ...link,
+      // Only gRPC's channels connect through the proxy.
+      createChannel: options.proxy === undefined ? framedChannels(clock) : undefined,
       key: hostId,
       directWrites: config.directWrites,
       sharesCommits: true,

@@ -23,7 +23,12 @@ import {
 } from '@ringwatch/cluster-node';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { credentialsCheck } from '@ringwatch/config-store/internal';
-import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
+import {
+  IngestServiceService,
+  PACKAGE,
+  packageDefinition,
+  RoutingServiceService,
+} from '@ringwatch/contracts';
 import { FairIngest, SystemIngest } from '@ringwatch/ingest';
 import { Fault, sleep } from '@ringwatch/kernel';
 import { acquireFileLock, isOwnerSocket, systemClock } from '@ringwatch/kernel/system';
@@ -407,7 +412,8 @@ function grpcOf(
     packageDefinition: { ...packageDefinition, ...otlpDefinition(config.otlpBytesMax) },
     ...guardedGrpc(certificates, callers),
     admitsFormerRelease: () => control.state.clusterVersion < CREDENTIALS_VERSION,
-    // A client that is refused uses gRPC, where it can present a token.
+    framedStreams: [IngestServiceService.push.path, RoutingServiceService.getLeaders.path],
+    // A gateway that is refused uses gRPC, where it can present a token.
     authorizeFramed: (socket: Socket) =>
       hasPlaintextRules(config) && !isOwnerSocket(socket)
         ? undefined

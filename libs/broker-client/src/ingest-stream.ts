@@ -8,7 +8,7 @@
  * 3. A batch that waits for the leader of a partition is parked: it is retried, but does not count as in
  *    flight. The other partitions therefore continue until {@link PARKED_MAX} batches are parked.
  */
-import { ChannelCredentials } from '@grpc/grpc-js';
+import { ChannelCredentials, type ClientOptions } from '@grpc/grpc-js';
 import { checkIntegers, Fault, silentLogger, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import type { Report } from '@ringwatch/metrics';
@@ -24,6 +24,8 @@ export interface IngestStreamOptions {
   readonly brokers: BrokerList;
   /** Channel credentials, such as those of `@ringwatch/tls/grpc`. Default: unencrypted. */
   readonly credentials?: ChannelCredentials | undefined;
+  /** Creates the channel of each connection, for another transport. Default: a gRPC channel. */
+  readonly createChannel?: ClientOptions['channelFactoryOverride'] | undefined;
   /** Identifies the sender, usually by its host id. Its hash selects the preferred broker. */
   readonly key: string;
   /** The maximum number of batches in flight. Default: 8. */
@@ -72,6 +74,7 @@ export class IngestStream {
       brokers: options.brokers,
       key: options.key,
       credentials: options.credentials ?? ChannelCredentials.createInsecure(),
+      createChannel: options.createChannel,
       ackTimeoutMs: options.ackTimeoutMs ?? ACK_TIMEOUT_MS,
       directWrites: options.directWrites ?? true,
       sharesCommits: options.sharesCommits,

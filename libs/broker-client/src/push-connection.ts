@@ -1,5 +1,5 @@
 /**
- * One `Push` stream to one broker. It writes batches with HTTP/2 backpressure and passes acknowledgements to
+ * One `Push` stream to one broker. It writes batches with flow control and passes acknowledgements to
  * its listener.
  *
  * The keys of a schema are sent once per connection. Later reports refer to the schema by its hash.
@@ -10,6 +10,7 @@ import {
   Metadata,
   type ChannelCredentials,
   type ClientDuplexStream,
+  type ClientOptions,
   type ClientUnaryCall,
 } from '@grpc/grpc-js';
 import {
@@ -28,6 +29,8 @@ import { PROBE_TIMEOUT_MS, SilenceProbe } from './silence-probe.ts';
 
 export interface PushSettings {
   readonly credentials: ChannelCredentials;
+  /** Default: a gRPC channel. */
+  readonly createChannel?: ClientOptions['channelFactoryOverride'] | undefined;
   readonly clock: Clock;
   /** Default: {@link PROBE_TIMEOUT_MS}. */
   readonly probeTimeoutMs?: number;
@@ -69,7 +72,7 @@ export class PushConnection {
   #ended = false;
 
   constructor(broker: string, settings: PushSettings, listener: PushListener) {
-    const { credentials, clock, probeTimeoutMs = PROBE_TIMEOUT_MS } = settings;
+    const { credentials, createChannel, clock, probeTimeoutMs = PROBE_TIMEOUT_MS } = settings;
     this.#probe = new SilenceProbe(
       clock,
       () => void this.#sendProbe(),
@@ -80,7 +83,8 @@ export class PushConnection {
     this.#listener = listener;
     this.#sharesCommit = settings.sharesCommits;
     const Client = settings.imports === true ? ImportServiceClient : IngestServiceClient;
-    this.#client = new Client(broker, credentials, CHANNEL_OPTIONS);
+    const channel = createChannel && { channelFactoryOverride: createChannel };
+    this.#client = new Client(broker, credentials, { ...CHANNEL_OPTIONS, ...channel });
     this.#call = this.#client.push();
     this.#call.on('data', (ack: BatchAck) => {
       if (this.#ended) return;

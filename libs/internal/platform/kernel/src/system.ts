@@ -19,6 +19,9 @@ export { sendRequest, type ReceivedResponse } from './send-request.ts';
 export { hasSocketOwners, isOtherUserSocket, isOwnerSocket, MEMBER_METADATA } from './socket-owner.ts';
 export { isBlankFile } from './blank-file.ts';
 
+/** The channel option with which TLS credentials offer no ALPN protocol, as the framed transport needs. */
+export const FRAMED_CHANNEL_OPTION = 'ringwatch.framed';
+
 /** The system clock: `Date.now`, `performance.now` and `setTimeout`. */
 export const systemClock: Clock = {
   nowMs: () => Date.now(),

@@ -5,7 +5,14 @@
  * Tested by libs/internal/platform/tls/src/mutual-tls-grpc.spec.ts.
  */
 import { isIP, type Socket } from 'node:net';
-import { connect, type ConnectionOptions, type Server, type TLSSocket } from 'node:tls';
+import {
+  connect,
+  createSecureContext,
+  type ConnectionOptions,
+  type SecureContext,
+  type Server,
+  type TLSSocket,
+} from 'node:tls';
 import {
   CallCredentials,
   ChannelCredentials,
@@ -15,7 +22,7 @@ import {
   type ServerInterceptor,
 } from '@grpc/grpc-js';
 import { parseHostPort, stripBrackets, TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
-import { MEMBER_METADATA, PolledFiles, systemClock } from '@ringwatch/kernel/system';
+import { FRAMED_CHANNEL_OPTION, MEMBER_METADATA, PolledFiles, systemClock } from '@ringwatch/kernel/system';
 import type { Certificates } from './certificates.ts';
 import type { GrpcCallers } from './grpc-callers.ts';
 import { authorizeMemberCall } from './member-calls.ts';
@@ -30,6 +37,9 @@ export { tunnelAllChannels } from './tunnelled-credentials.ts';
 
 /** After a restart, a whole fleet connects at once. A thread completes about this many in their timeout. */
 const HANDSHAKES_MAX = 2_048;
+
+/** By the options of a set of certificates, which are then parsed once for all connections. */
+const secureContexts = new WeakMap<Certificates['current']['context'], SecureContext>();
 
 type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;
 
@@ -87,9 +97,11 @@ export function channelCredentials(
   certificates: Certificates | undefined,
   roles: readonly Role[] = ['broker'],
 ): ChannelCredentials {
-  return certificates === undefined
-    ? ChannelCredentials.createInsecure()
-    : new ReloadingChannelCredentials(() => clientOptions(certificates, { roles }));
+  if (certificates === undefined) return ChannelCredentials.createInsecure();
+  return new ReloadingChannelCredentials(() => ({
+    ...clientOptions(certificates, { roles }),
+    secureContext: secureContexts.getOrInsertComputed(certificates.current.context, createSecureContext),
+  }));
 }
 
 /**
@@ -191,21 +203,22 @@ class ReloadingChannelCredentials extends ChannelCredentials {
   }
 
   override _createSecureConnector(
-    ...[{ path }, , callCredentials = CallCredentials.createEmpty()]: Parameters<
+    ...[{ path }, options, callCredentials = CallCredentials.createEmpty()]: Parameters<
       ChannelCredentials['_createSecureConnector']
     >
   ): Connector {
     const host = parseHostPort(path)?.host ?? stripBrackets(path);
+    const protocols = FRAMED_CHANNEL_OPTION in options ? {} : { ALPNProtocols: ['h2'] };
     return {
-      connect: async (socket) => ({ socket: await this.#secure(socket, host), secure: true }),
+      connect: async (socket) => ({ socket: await this.#secure(socket, host, protocols), secure: true }),
       waitForReady: () => Promise.resolve(),
       getCallCredentials: () => this.ownCalls.compose(callCredentials),
       destroy: () => undefined,
     };
   }
 
-  #secure(socket: Socket, host: string): Promise<Socket> {
-    const secured = connect({ socket, ALPNProtocols: ['h2'], ...this.optionsFor(host) });
+  #secure(socket: Socket, host: string, protocols: ConnectionOptions): Promise<Socket> {
+    const secured = connect({ socket, ...protocols, ...this.optionsFor(host) });
     return new Promise((resolve, reject) => {
       const ended = (): void => reject(new Error('the connection closed during the TLS handshake'));
       secured.once('error', reject).once('close', ended);

@@ -59,3 +59,4 @@ export { discoveryVariables } from './config/discovery-variables.ts';
 export { readMemoryLimit } from './memory-limit.ts';
 export { HOSTED_APPS_VARIABLE, takeHostedApps, type HostedApp } from './hosted-apps.ts';
 export { SharedProcess } from './shared-process.ts';
+export { framedChannels } from './framed/framed-channel.ts';

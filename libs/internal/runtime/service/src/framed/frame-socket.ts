@@ -14,6 +14,9 @@ export const FrameKind = {
   message: 6,
   lastMessage: 7,
   status: 8,
+  open: 9,
+  end: 10,
+  credit: 11,
 } as const;
 
 /** The first byte of every frame, and so the protocol's version. HTTP and TLS never start with it. */
@@ -23,6 +26,12 @@ export const CALLS_MAX = 1_000;
 export const BODY_BYTES_MAX = 4 * 1024 * 1024;
 /** A hello's body. It is longer than the preface of HTTP/2, so that a gRPC server rejects it at once. */
 export const HELLO = Buffer.from('ringwatch framed calls');
+/** The hello of a connection for streams. A server of 0.5.0 refuses it. */
+export const STREAMS_HELLO = Buffer.from('ringwatch framed streams');
+/** The credit of a stream, as for gRPC. */
+export const WINDOW_BYTES = 1024 * 1024;
+/** The credit that a message uses besides its bytes, which also limits the number of tiny messages. */
+const MESSAGE_CREDIT = 1024;
 
 const HEADER = { mark: 0, kind: 1, call: 2, bodyBytes: 6, bytes: 10 } as const;
 /** Copying a smaller body into its frame costs less than writing two buffers. */
@@ -40,8 +49,16 @@ export interface FrameEvents {
   readonly onClosed: (cause: string) => void;
 }
 
+export function creditFor(message: Uint8Array): number {
+  return message.length + MESSAGE_CREDIT;
+}
+
 export class FrameSocket {
+  /** A larger received frame closes the connection. */
+  bodyBytesMax = BODY_BYTES_MAX;
   #silentTicks = 0;
+  /** Whether a frame was sent since the last tick, which saves the ping. */
+  #hasSent = false;
   #cause = 'the peer closed the connection';
   #stopTicks = (): void => undefined;
   #waitingWriters: (() => void)[] = [];
@@ -53,7 +70,7 @@ export class FrameSocket {
   ) {
     const splitter = new FrameSplitter({
       headerBytes: HEADER.bytes,
-      bodyBytesAt,
+      bodyBytesAt: (bytes, at) => bodyBytesAt(bytes, at, this.bodyBytesMax),
       onFrame: (bytes, at, end) =>
         onFrame(
           bytes[at + HEADER.kind] as number,
@@ -76,7 +93,8 @@ export class FrameSocket {
       onClosed(this.#cause);
       this.#wakeWriters();
     });
-    this.#scheduleTick();
+    // The connections of a process tick together, so that it wakes once for all of them.
+    this.#scheduleTick(TICK_MS - (clock.monotonicMs() % TICK_MS));
   }
 
   /** True while the peer has yet to accept earlier frames. */
@@ -91,6 +109,7 @@ export class FrameSocket {
 
   send(kind: number, call = 0, body: Uint8Array = NO_BODY): void {
     if (!this.socket.writable) return;
+    this.#hasSent = true;
     const isCopied = body.length <= COPIED_BYTES_MAX;
     const frame = Buffer.allocUnsafe(HEADER.bytes + (isCopied ? body.length : 0));
     frame[HEADER.mark] = MARK;
@@ -128,19 +147,20 @@ export class FrameSocket {
     for (const wake of writers) wake();
   }
 
-  #scheduleTick(): void {
-    this.#stopTicks = this.clock.after(TICK_MS, () => {
+  #scheduleTick(delayMs: number): void {
+    this.#stopTicks = this.clock.after(delayMs, () => {
       this.#silentTicks++;
       if (this.#silentTicks === SILENT_TICKS_MAX) return this.destroy('the peer has stopped responding');
-      if (!this.isCongested) this.send(FrameKind.ping);
-      this.#scheduleTick();
+      if (!this.#hasSent && !this.isCongested) this.send(FrameKind.ping);
+      this.#hasSent = false;
+      this.#scheduleTick(TICK_MS);
     });
   }
 }
 
-function bodyBytesAt(bytes: Buffer, at: number): number {
+function bodyBytesAt(bytes: Buffer, at: number, bytesMax: number): number {
   if (bytes[at + HEADER.mark] !== MARK) throw new Error('the peer does not use the framed transport');
   const size = bytes.readUInt32LE(at + HEADER.bodyBytes);
-  if (size > BODY_BYTES_MAX) throw new Error(`a frame has ${size} bytes, and the limit is ${BODY_BYTES_MAX}`);
+  if (size > bytesMax) throw new Error(`a frame has ${size} bytes, and the limit is ${bytesMax}`);
   return size;
 }

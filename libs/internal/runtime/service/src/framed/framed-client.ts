@@ -5,7 +5,7 @@ import { ClientProxy, type ReadPacket, type WritePacket } from '@nestjs/microser
 import { TIMER_MAX_MS, type Clock } from '@ringwatch/kernel';
 import { Observable } from 'rxjs';
 import { ClientConnection } from './client-connection.ts';
-import { encodeRequest, serviceError } from './frame-bodies.ts';
+import { encodeRequest, serviceError, tooLargeStatus } from './frame-bodies.ts';
 import { BODY_BYTES_MAX } from './frame-socket.ts';
 
 /** The time between attempts to connect. A server that is too old for this transport refuses them all. */
@@ -70,11 +70,7 @@ export class FramedClient extends ClientProxy {
   ): () => void {
     const method = pattern as MethodDefinition<unknown, unknown>;
     const request = encodeRequest(method.path, method.requestSerialize(data));
-    if (request.length > BODY_BYTES_MAX)
-      throw serviceError(
-        status.RESOURCE_EXHAUSTED,
-        `the request has ${request.length} bytes, and the limit is ${BODY_BYTES_MAX}`,
-      );
+    if (request.length > BODY_BYTES_MAX) throw tooLargeStatus(request);
     if (this.#connection?.acceptsCalls !== true)
       throw serviceError(status.UNAVAILABLE, 'the connection is not ready');
     return this.#connection.call(request, { decode: method.responseDeserialize, deliver });

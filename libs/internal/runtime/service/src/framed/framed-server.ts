@@ -4,16 +4,19 @@
  *
  * A handler declares `@MessagePattern(path, FRAMED)`. Its context is the call's `AbortSignal`, and it returns
  * the messages of its response. Its rpc must be a stream in which an empty message is a heartbeat.
+ *
+ * A client may open streams instead of making such calls. The gRPC listener authorizes and serves them.
  */
 import type { Server as NetServer, Socket } from 'node:net';
 import type { MethodDefinition, status, StatusObject } from '@grpc/grpc-js';
 import { Server, type CustomTransportStrategy } from '@nestjs/microservices';
-import { assert, Fault, type Clock } from '@ringwatch/kernel';
+import { assert, Fault, type Clock, type Random } from '@ringwatch/kernel';
 import { isObservable, lastValueFrom } from 'rxjs';
 import { faultToGrpc } from '../fault-mapping.ts';
 import { decodeStrictly, Undecodable, type PackageDefinition } from '../nest/decode-strictly.ts';
 import { serviceError } from './frame-bodies.ts';
-import { ServerConnection, type Outcome } from './server-connection.ts';
+import type { FindStreamMethod } from './served-streams.ts';
+import { ServerConnection, type HandleCall, type Outcome } from './server-connection.ts';
 import { sharePort } from './shared-port.ts';
 
 export const FRAMED = Symbol('framed');
@@ -25,11 +28,13 @@ export interface FramedServerOptions {
   readonly packageDefinition: PackageDefinition;
   /** Returns the bound servers of the gRPC listener. */
   readonly http2Servers: () => readonly NetServer[];
-  /** Returns undefined to refuse the connection. */
+  /** Returns undefined to refuse a connection for calls. */
   readonly authorizeSocket: (socket: Socket) => AuthorizeCall | undefined;
+  readonly findStreamMethod: FindStreamMethod;
   readonly onCallEnded: (path: string, code: status) => void;
   readonly drainGraceMs: number;
   readonly clock: Clock;
+  readonly random: Random;
 }
 
 export class FramedServer extends Server implements CustomTransportStrategy {
@@ -46,8 +51,8 @@ export class FramedServer extends Server implements CustomTransportStrategy {
       for (const method of Object.values(service)) this.#methods.set(method.path, method);
   }
 
-  get connections(): number {
-    return this.#connections.size;
+  countConnections(use: ServerConnection['use']): number {
+    return this.#connections.values().reduce((sum, one) => (one.use === use ? sum + 1 : sum), 0);
   }
 
   /** The gRPC listener must be bound first. */
@@ -74,18 +79,24 @@ export class FramedServer extends Server implements CustomTransportStrategy {
   }
 
   #accept(socket: Socket): void {
-    const { clock, authorizeSocket, onCallEnded } = this.options;
-    const authorize = this.#isClosed || socket.destroyed ? undefined : authorizeSocket(socket);
-    if (authorize === undefined) return void socket.destroy();
+    const { clock, random, findStreamMethod, onCallEnded } = this.options;
+    if (this.#isClosed || socket.destroyed) return void socket.destroy();
     const connection = new ServerConnection(socket, {
       clock,
-      handle: (path, message, signal) => this.#handle(path, message, signal, authorize),
+      random,
+      admitCalls: () => this.#admitCalls(socket),
+      findStreamMethod,
       // A client must not create series.
       onCallEnded: (path, code) => onCallEnded(this.#methods.has(path) ? path : 'unmatched', code),
       onError: (error) => void this.logger.error(error),
     });
     this.#connections.add(connection);
     void connection.closed.then(() => this.#connections.delete(connection));
+  }
+
+  #admitCalls(socket: Socket): HandleCall | undefined {
+    const authorize = this.options.authorizeSocket(socket);
+    return authorize && ((path, message, signal) => this.#handle(path, message, signal, authorize));
   }
 
   async #handle(

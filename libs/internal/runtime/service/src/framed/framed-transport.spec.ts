@@ -44,9 +44,11 @@ async function open(options: Partial<FramedServerOptions> = {}) {
     packageDefinition: { 'test.Service': { Fill: METHOD } },
     http2Servers: () => [http2],
     authorizeSocket: () => () => undefined,
+    findStreamMethod: () => undefined,
     onCallEnded: () => undefined,
     drainGraceMs: 1_000,
     clock,
+    random: new SeededRandom(1),
     ...options,
   });
   const hang = (signal: AbortSignal) =>
@@ -171,6 +173,19 @@ test('a silent peer fails the open calls', async () => {
   expect(await outcome).toMatchObject({ code: status.UNAVAILABLE });
 });
 
+test('a connection pings only after a tick in which it has sent nothing', async () => {
+  const { clock, call } = await open();
+  const send = vi.spyOn(FrameSocket.prototype, 'send');
+  const countPings = (): number => send.mock.calls.filter(([kind]) => kind === FrameKind.ping).length;
+  for (let i = 0; i < 5; i++) {
+    await call(SMALL);
+    await clock.advance(4_000);
+  }
+  expect(countPings()).toBe(0);
+  await clock.advance(4_000);
+  expect(countPings()).toBe(2);
+});
+
 test('random frames close only their own connection', async () => {
   const { call, dial } = await open();
   const random = new SeededRandom(1);
@@ -259,6 +274,8 @@ async function closesHalfDeadConnection(Client: typeof FramedClient) {
   const socket = connect(proxy.port, '127.0.0.1');
   const client = new Client(() => socket, clock);
   await client.connect();
+  // The hello has saved the first ping.
+  await clock.advance(4_000);
   proxy.dropExisting('to-server');
   client.send(METHOD, SMALL).subscribe({ error: () => undefined });
   await Promise.all([once(socket, 'data'), clock.advance(4_000)]);

@@ -13,12 +13,13 @@ export function sharePort(http2Server: Server, onFramed: (socket: Socket) => voi
   const silent = new Set<Socket>();
   if (http2Server instanceof TlsServer) http2Server.on('unknownProtocol', onFramed);
   else {
-    const listeners = http2Server.listeners('connection');
-    http2Server.removeAllListeners('connection');
+    // The first listener is Node's own. The others observe the connections of both transports.
+    const [serveHttp2] = http2Server.listeners('connection') as [(socket: Socket) => void];
+    http2Server.off('connection', serveHttp2);
     http2Server.on('connection', (socket) =>
       peekFirstByte(socket, silent, (byte) => {
         if (byte === MARK) onFramed(socket);
-        else for (const listener of listeners) listener.call(http2Server, socket);
+        else serveHttp2.call(http2Server, socket);
       }),
     );
   }

@@ -13,7 +13,7 @@ import type { NestFastifyApplication } from '@nestjs/platform-fastify';
 import type { ServerCredentials } from '@grpc/grpc-js';
 import { formatHostPort, type Clock } from '@ringwatch/kernel';
 import type { FastifyInstance } from 'fastify';
-import { systemClock } from '@ringwatch/kernel/system';
+import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import { TrustedProxies } from '../client-address.ts';
 import { FramedServer, type FramedServerOptions } from '../framed/framed-server.ts';
 import type { Https } from '../https.ts';
@@ -75,6 +75,8 @@ export interface BootstrapOptions extends Pick<
     readonly onSecureServer?: (server: TlsServer) => void;
     /** Enables the framed transport, which is for ringwatch's own apps, and authorizes its connections. */
     readonly authorizeFramed?: FramedServerOptions['authorizeSocket'];
+    /** The paths of the rpcs that are also served as streams of the framed transport. */
+    readonly framedStreams?: readonly string[];
     /** Maximum size of a sent or received message; default 4 MiB. */
     readonly messageBytesMax?: number;
     /** How long running calls may take to finish while draining; default 10 s. */
@@ -172,15 +174,21 @@ function connectFramed(
     packageDefinition: grpc.packageDefinition,
     http2Servers: () => listener.http2Servers,
     authorizeSocket: grpc.authorizeFramed,
+    findStreamMethod: (path) =>
+      grpc.framedStreams?.includes(path) ? listener.findFramedMethod(path) : undefined,
     onCallEnded: callCounter(metrics),
     drainGraceMs: grpc.drainGraceMs ?? DRAIN_GRACE_MS,
     clock,
+    random: systemRandom,
   });
   metrics.gauge(
     'ringwatch_framed_connections',
-    'Open connections of the framed transport',
+    'Open connections of the framed transport for queries',
     [],
-    () => server.connections,
+    () => server.countConnections('calls'),
+  );
+  metrics.gauge('ringwatch_framed_senders', 'Open connections of the framed transport for reports', [], () =>
+    server.countConnections('streams'),
   );
   app.connectMicroservice({ strategy: server }, { inheritAppConfig: true });
   return server;

@@ -4,16 +4,18 @@
  * 1. A stream handler that throws ends its call. With plain Nest it would crash the process.
  * 2. {@link GrpcListener.drain} refuses new calls, waits for running calls, and aborts the rest after the
  *    grace period.
+ * 3. Streams of the framed transport pass the same guards and reach the same handlers.
  *
  * Tested by bootstrap.isolated.spec.ts.
  */
 import type { Http2Server } from 'node:http2';
 import { Server as TlsServer } from 'node:tls';
-import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type ServerInterceptor, type ServerOptions } from '@grpc/grpc-js';
 import { Logger } from '@nestjs/common';
 import { checkIntegers, formatHostPort, recordConnection, TIMER_MAX_MS } from '@ringwatch/kernel';
 import { ServerGrpc } from '@nestjs/microservices';
 import type { Access } from '../access.ts';
+import type { StreamMethod as FramedMethod } from '../framed/served-streams.ts';
 import { http2ServersOf, widenWindows } from '../widen-windows.ts';
 import { countCalls, type CountCall } from './count-calls.ts';
 import { logEncodingErrors } from './log-encoding-errors.ts';
@@ -22,6 +24,7 @@ import { tokenInterceptor } from './token-interceptor.ts';
 import { pipelineResponses } from './pipeline-responses.ts';
 import { applyReceiveLimits } from './receive-limits.ts';
 import { CALL, GuardedRoutes, type GuardedRoute, type RouteRights } from './route-rights.ts';
+import { findRegisteredMethod } from './registered-method.ts';
 import { decodeStrictly, refuseUndecodable, type PackageDefinition } from './decode-strictly.ts';
 
 export interface GrpcListenerOptions {
@@ -75,7 +78,11 @@ export class GrpcListener extends ServerGrpc {
   readonly #options: GrpcListenerOptions;
   readonly #routes: GuardedRoutes;
   #server: Server | undefined;
+  /** Unlike `#server`, it remains while draining. */
+  #bound: Server | undefined;
   #port = 0;
+  /** The interceptors that do not depend on HTTP/2, innermost first. */
+  #framedInterceptors: readonly ServerInterceptor[] = [];
 
   /** @throws {Fault} `invalid_argument` for a numeric option that is invalid or out of range. */
   constructor(options: GrpcListenerOptions) {
@@ -105,6 +112,11 @@ export class GrpcListener extends ServerGrpc {
     return this.#server === undefined ? [] : http2ServersOf(this.#server);
   }
 
+  /** Returns an rpc for the framed transport, or undefined if it has no handler. */
+  findFramedMethod(path: string): FramedMethod | undefined {
+    return this.#bound && findRegisteredMethod(this.#bound, path, this.#framedInterceptors);
+  }
+
   /** Called by Nest when it starts to listen. @throws the bind's own error. */
   override async createClient(): Promise<Server> {
     for (const pattern of this.messageHandlers.keys()) {
@@ -123,16 +135,19 @@ export class GrpcListener extends ServerGrpc {
     const { access, rights, admitsFormerRelease } = this.#options;
     const callers = new PlaintextCallers(admitsFormerRelease);
     const guard = credentials._isSecure() ? undefined : tokenInterceptor(access, rights, callers);
+    const guards = guard === undefined ? [] : [guard];
+    const observers = [...(countCall ? [countCalls(countCall)] : []), refuseUndecodable];
+    // grpc-js adds the interceptors of the credentials to its own calls.
+    this.#framedInterceptors = [...credentials._getInterceptors(), ...guards, ...observers];
     const server = new Server({
       ...CHANNEL_OPTIONS,
       'grpc.max_receive_message_length': messageBytesMax,
       'grpc.max_send_message_length': messageBytesMax,
       interceptors: [
-        ...(guard ? [guard] : []),
+        ...guards,
         pipelineResponses,
         applyReceiveLimits(this.#options.packageDefinition),
-        ...(countCall ? [countCalls(countCall)] : []),
-        refuseUndecodable,
+        ...observers,
       ],
     });
     this.#port = await new Promise<number>((resolve, reject) => {
@@ -144,11 +159,11 @@ export class GrpcListener extends ServerGrpc {
     widenWindows(server);
     for (const one of http2ServersOf(server)) one.on('connection', recordConnection);
     if (guard !== undefined)
-      for (const one of http2ServersOf(server))
-        one.prependListener('connection', (socket) => callers.add(socket));
+      for (const one of http2ServersOf(server)) one.on('connection', (socket) => callers.add(socket));
     for (const one of http2ServersOf(server) as readonly unknown[])
       if (one instanceof TlsServer) this.#options.onSecureServer?.(one);
     this.#server = server;
+    this.#bound = server;
     return server;
   }
 
