@@ -1,8 +1,7 @@
 import { join } from 'node:path';
-import { createSecureContext, type ConnectionOptions } from 'node:tls';
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { systemClock } from '@ringwatch/kernel/system';
-import { CERTIFICATE_FILES, Certificates, clientOptions } from '@ringwatch/tls';
+import { CERTIFICATE_FILES, Certificates } from '@ringwatch/tls';
 import { channelCredentials, tokenCredentials as credentialsWithToken } from '@ringwatch/tls/grpc';
 
 /**
@@ -18,13 +17,6 @@ export function clientCredentials(): ChannelCredentials {
   return channelCredentials(
     folder === undefined ? undefined : Certificates.open(folder, { clock: systemClock }),
   );
-}
-
-/** The same certificate for plain TLS connections, which then share one context. */
-export function clientTlsOptions(): ConnectionOptions {
-  const certificates = Certificates.open(process.env[CLIENT_CERTIFICATES] ?? '', { clock: systemClock });
-  const options = clientOptions(certificates, { roles: ['broker'] });
-  return { ...options, secureContext: createSecureContext(options) };
 }
 
 /** Credentials with a token and no certificate, or undefined if the test has not provided a token. */

@@ -9,5 +9,4 @@ export { isTransportError, NO_CONNECTION, REASON_METADATA } from './grpc-fault.t
 export { peerStream } from './peer-stream.ts';
 export { planBrokerDiscovery } from './broker-discovery.ts';
 export { watchReceiverTests } from './receiver-test-watch.ts';
-export { SilenceProbe } from './silence-probe.ts';
 export { classifyRefusal } from './refusal-kind.ts';

@@ -15,11 +15,10 @@ import { freePort } from '../../../../tools/services/index.mjs';
 import { certificateFlags, certifyAll, uncertifyAll } from '../certified.ts';
 import type { Scenario } from '../chaos/scenario.ts';
 import type { Trial } from '../chaos/trial.ts';
-import { clientCredentials, clientTlsOptions } from '../client-credentials.ts';
+import { clientCredentials } from '../client-credentials.ts';
 import { anonymousMibOf, cpuSecondsOf } from '../process-usage.ts';
 import { ROOT } from '../system.ts';
 import { until } from '../until.ts';
-import { BareStream } from './bare-stream.ts';
 import { countSamples } from './count-samples.ts';
 import { AGENT } from './host-models.ts';
 import { repeat } from './schedule.ts';
@@ -30,8 +29,6 @@ const MINUTES = 25;
 const MINUTES_BEFORE_RESTART = 14;
 /** The backlog counts as drained at this many reports per agent. */
 const DRAINED_REPORTS = 2;
-/** One of this many agents uses the client of real agents. */
-const AGENTS_PER_REAL_CLIENT = 50;
 
 export const capacity: Scenario = {
   rounds: 1,
@@ -59,9 +56,7 @@ export const capacity: Scenario = {
 
 function connectTo(broker: string): (host: number) => AgentStream {
   const options = { brokers: [broker], credentials: clientCredentials() };
-  const tls = clientTlsOptions();
-  return (host) =>
-    host % AGENTS_PER_REAL_CLIENT === 0 ? openIngestStream(host, options) : new BareStream(broker, tls);
+  return (host) => openIngestStream(host, options);
 }
 
 class CapacityRun {

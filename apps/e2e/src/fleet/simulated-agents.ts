@@ -1,6 +1,8 @@
 /** Agents without a machine: each has its own connection and schema, and sends a backlog in batches. */
 import { IngestStream, type IngestStreamOptions } from '@ringwatch/broker-client';
+import { systemClock } from '@ringwatch/kernel/system';
 import { schemaOf, type Report, type Schema } from '@ringwatch/metrics';
+import { framedChannels } from '@ringwatch/service';
 import { AGENT, hostIdOf, listReportKeys, rackOf, valueOf } from './host-models.ts';
 
 const BATCH_REPORTS_MAX = 100;
@@ -18,7 +20,8 @@ export function openIngestStream(
   host: number,
   options: Pick<IngestStreamOptions, 'brokers' | 'credentials' | 'sharesCommits'>,
 ): AgentStream {
-  const stream = new IngestStream({ sharesCommits: true, ...options, key: hostIdOf(host) });
+  const createChannel = framedChannels(systemClock);
+  const stream = new IngestStream({ sharesCommits: true, createChannel, ...options, key: hostIdOf(host) });
   return {
     async send(reports) {
       const [refusal] = (await stream.send(reports)).refusals;
