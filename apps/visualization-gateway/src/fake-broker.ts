@@ -37,7 +37,6 @@ export class FakeBroker {
   readonly #server = new Server();
   readonly streams = new Set<ServerWritableStream<SubscribeRequest, SubscribeEvent>>();
   readonly reports: Report[] = [];
-  subscriptions = 0;
   asked: unknown;
   unavailable = false;
   readonly deleted: string[] = [];
@@ -95,7 +94,6 @@ export class FakeBroker {
         answer(null, { hosts, nextAfter: '', total: 2, completeness: undefined });
       },
       subscribe: (call) => {
-        this.subscriptions++;
         this.streams.add(call);
         const heartbeat = setInterval(() => call.write({ event: { $case: 'idle', value: {} } }), IDLE_MS);
         call.on('cancelled', () => {

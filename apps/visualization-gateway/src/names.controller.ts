@@ -23,7 +23,7 @@ export class NamesController {
     @Headers() headers: IncomingHttpHeaders,
     @Query() query: z.output<typeof metricNamesQuery>,
   ): Promise<z.output<typeof metricNamesResponse>> {
-    const { names } = await this.views.begun(headers);
+    const names = await this.views.of(headers).loadNames();
     return names.metrics(query);
   }
 
@@ -39,7 +39,7 @@ export class NamesController {
     @Headers() headers: IncomingHttpHeaders,
     @Query() query: z.output<typeof labelsQuery>,
   ): Promise<z.output<typeof labelsResponse>> {
-    const { names } = await this.views.begun(headers);
+    const names = await this.views.of(headers).loadNames();
     return names.labels(query);
   }
 }

@@ -246,9 +246,21 @@ describe('REST', () => {
     expect(String(body['detail']).length).toBeGreaterThan(5);
   });
 
+  test('a resting gateway gets only snapshots, and a request for names loads the current ones', async () => {
+    const modes = (): unknown[] => [...broker.streams].map(({ request }) => request.onlySnapshots);
+    expect(modes()).toEqual([true]);
+    broker.reports.push(report('new', 10, { queue_depth: 1 }));
+    const { body } = await get('/api/v1/metric-names?prefix=queue');
+    expect(body).toMatchObject({ metrics: [{ name: 'queue_depth' }], partial: false });
+    await vi.waitFor(() => expect(modes()).toEqual([false]));
+    broker.reports.pop();
+  });
+
   test('without brokers, only the latest reports are served, marked as partial', async () => {
     broker.unavailable = true;
-    const { status: code, body } = await get(`/api/v1/latest?metrics=${encodeURIComponent('load1{job=""}')}`);
+    const { status: code, body } = await get(
+      `/api/v1/latest?host=web-1&metrics=${encodeURIComponent('load1{job=""}')}`,
+    );
     expect(code).toBe(200);
     expect(body).toMatchObject({ partial: true, reports: [{ hostId: 'web-1', metrics: { load1: 0.5 } }] });
     const refused = await get('/api/v1/metrics?host=web-1&at=10');
@@ -296,7 +308,8 @@ describe('live', () => {
     for (const viewer of viewers)
       await vi.waitFor(() => expect(viewer.values.get('shared')).toEqual({ load1: 1 }));
     const after = ((await get('/api/v1/status')).body['live'] as { framesEncoded: number }).framesEncoded;
-    expect([broker.subscriptions, after - before]).toEqual([1, 1]);
+    expect(broker.streams.size).toBe(1);
+    expect(after - before).toBe(1);
   });
 
   test('a report that is repeated is not sent again', async () => {

@@ -95,9 +95,10 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const views = new FleetViews({
     clock,
     access,
-    open: (scope, signal) =>
+    open: (scope, signal, all) =>
       new FleetView(scope, {
         ...live,
+        all,
         features,
         samples: samplesOf(scope),
         stream: { ...link, signal, logger },

@@ -15,6 +15,7 @@ interface Scenario {
   readonly faults: Readonly<Record<string, readonly number[] | 'silent'>>;
   readonly repairSecond?: number;
   readonly isIdle?: boolean;
+  readonly lastBroker?: { address?: string };
 }
 
 interface Outcome {
@@ -70,6 +71,7 @@ async function simulate(scenario: Scenario, library = { subscribe }): Promise<Ou
       return { subscribe: open, close: () => closed++ } as unknown as MonitorServiceClient;
     },
     signal: stop.signal,
+    lastBroker: scenario.lastBroker ?? {},
     random: new SeededRandom(1),
     clock,
   });
@@ -136,4 +138,10 @@ test.for<[string, Scenario, PlantedBug]>([
 test('a planted bug that accepts an equally affected broker causes reconnects', async () => {
   const planted = await plant(['broker-search.ts', 'unreachable.size >= this', 'unreachable.size > this']);
   expect((await simulate(LOST_PARTITION, planted)).left.length).toBeGreaterThan(3);
+});
+
+test('a successor starts at the broker that last responded', async () => {
+  const scenario = { ...VANISHED, lastBroker: {} };
+  expect((await simulate(scenario)).left).toEqual(['a@9']);
+  expect((await simulate(scenario)).left).toEqual([]);
 });

@@ -52,6 +52,10 @@ export interface SubscribeOptions {
   readonly cursors?: readonly Cursor[];
   /** Requests the matching samples of imported series instead of reports. */
   readonly samples?: SampleFilter;
+  /** Requests a reset of each changed partition every 30 s instead of its entries. */
+  readonly onlySnapshots?: boolean;
+  /** The subscription starts at this broker, and records each broker that responds, for a successor. */
+  readonly lastBroker?: { address?: string };
   /** Default 5 s; brokers send at least an idle event each second. */
   readonly silenceMaxMs?: number;
   readonly clock?: Clock;
@@ -74,7 +78,8 @@ export async function* subscribe(options: SubscribeOptions): AsyncGenerator<Subs
   const cursors = new Map((options.cursors ?? []).map((cursor) => [cursor.partition, cursor]));
   const log = new ConnectionLog(logger, clock);
   let failures = 0;
-  let better: string | undefined;
+  const { lastBroker = {} } = options;
+  let better = lastBroker.address;
   for (let turn = 0; !signal.aborted; turn++) {
     const now = brokersIn(brokers);
     if (better !== undefined && now.includes(better)) turn = now.indexOf(better);
@@ -94,6 +99,7 @@ export async function* subscribe(options: SubscribeOptions): AsyncGenerator<Subs
     try {
       for await (const event of connection.events()) {
         failures = 0;
+        lastBroker.address = broker;
         log.recordResponse(broker, 'subscription established');
         search.record(event);
         yield event;
@@ -144,6 +150,7 @@ class Connection {
       cursors: [...cursors.values()],
       blocks: true,
       samples,
+      onlySnapshots: options.onlySnapshots,
       sharesKeys: true,
     });
     const abort = (): void => this.#call.cancel();

@@ -25,8 +25,8 @@ export function openRelays(
     forReports.close();
     forSamples.close();
   });
-  return (address, cursor, signal, samples) => {
-    const pool = samples === undefined ? forReports : forSamples;
-    return pool.relay(address, { cursor, samples }, signal);
+  return (address, cursor, signal, content) => {
+    const pool = content?.samples === undefined ? forReports : forSamples;
+    return pool.relay(address, { cursor, ...content }, signal);
   };
 }

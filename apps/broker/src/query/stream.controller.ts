@@ -71,7 +71,7 @@ export class StreamController {
 
   @GrpcMethod('PeerService', 'Relay')
   relay(
-    { cursor, samples }: wire.RelayRequest,
+    { cursor, samples, onlySnapshots }: wire.RelayRequest,
     _metadata: Metadata,
     call: ServerWritableStream<wire.RelayRequest, wire.SubscribeEvent>,
   ): Observable<never> {
@@ -80,7 +80,7 @@ export class StreamController {
     return relays.serve(call, client.id, (signal) => {
       if (cursor === undefined) throw new Fault('invalid_argument', 'the relay has no cursor; set `cursor`');
       if (samples !== undefined) return relaySamples(this.path.feeds, cursor, samples, signal);
-      return relayEvents(this.path.feeds, cursor, signal);
+      return relayEvents({ ...this.path.feeds, onlySnapshots }, cursor, signal);
     });
   }
 

@@ -56,9 +56,7 @@ function watch(tokenFile: string, ...flags: readonly string[]) {
   return { child, output, exitCode };
 }
 
-beforeAll(async () => {
-  const system = await startGuardedSystem(IS_FULL ? 3 : 1);
-  ({ brokers, webTokenFile } = system);
+async function startGateway(name: string): Promise<ChildApp> {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-live-'));
   const addresses = brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
   const args = [
@@ -67,9 +65,15 @@ beforeAll(async () => {
     '--data-dir',
     folder,
     ...addresses,
-    ...(await certificateFlags('gateway', 'second')),
+    ...(await certificateFlags('gateway', name)),
   ];
-  gateways = [system.gateway, await ChildApp.start({ main: appMain('visualization-gateway'), args })];
+  return ChildApp.start({ main: appMain('visualization-gateway'), args });
+}
+
+beforeAll(async () => {
+  const system = await startGuardedSystem(IS_FULL ? 3 : 1);
+  ({ brokers, webTokenFile } = system);
+  gateways = [system.gateway, await startGateway('second')];
   certificates = (await guardedFolder('operator', 'operator')) ?? '';
   credentials = {
     token: readFileSync(webTokenFile, 'utf8').trim(),
@@ -161,6 +165,47 @@ test('ringwatch watch exits for a bad token, a bad filter and an unreachable gat
     expect.stringContaining('cannot subscribe'),
     expect.stringContaining('ECONNREFUSED'),
   ]);
+});
+
+test('a viewer moves from a killed gateway to a resting one, and gets every report once', async () => {
+  const [killed, resting] = await Promise.all([startGateway('killed'), startGateway('resting')]);
+  onTestFinished(() => resting.kill());
+  const readMetrics = async (): Promise<string> => (await fetch(`${resting.http}/metrics`)).text();
+  await vi.waitFor(async () => expect(await readMetrics()).toMatch(/^ringwatch_live_hosts.* [1-9]/m), WAIT);
+  const client = new LiveClient({ gateways: [killed.http, resting.http], ...credentials });
+  const numbers: number[] = [];
+  const others: string[] = [];
+  const reading = (async () => {
+    for await (const event of client.subscribe({ hosts: { globs: ['web-moved-*'] } })) {
+      if (event.type === 'reports') numbers.push(...event.reports.map(({ values }) => values[0] ?? NaN));
+      else others.push(event.type);
+    }
+  })();
+  onTestFinished(async () => {
+    client.close();
+    await reading;
+  });
+  const sent: number[] = [];
+  const send = async (): Promise<void> => {
+    const batch = Array.from({ length: HOSTS }, (_, i) => sent.length + i);
+    const timestamp = START + sent.length / HOSTS;
+    sent.push(...batch);
+    await post(batch.map((n) => ({ hostId: `web-moved-${n % HOSTS}`, timestamp, metrics: { n } })));
+  };
+  await vi.waitFor(() => expect(others).toEqual(['snapshot']), WAIT);
+  await send();
+  await vi.waitFor(() => expect(numbers).toHaveLength(HOSTS), WAIT);
+  // No gateway receives the next reports, so only the brokers' log has them.
+  killed.signal('SIGSTOP');
+  await send();
+  await send();
+  expect(await readMetrics()).toMatch(/^ringwatch_live_replay_bytes.* 0$/m);
+  await killed.kill();
+  await send();
+  await vi.waitFor(() => expect(numbers.length).toBeGreaterThanOrEqual(sent.length), WAIT);
+  expect(numbers.toSorted((a, b) => a - b)).toEqual(sent);
+  expect(others).toEqual(['snapshot']);
+  expect(client.state.gateway).toBe(resting.http);
 });
 
 test(

@@ -87,7 +87,7 @@ test.each([
   expect(await post(path, form, bearer('web'))).toEqual(success);
   expect(broker.asked).toMatchObject({ kind: path, ...expected, onlyHosts: { patterns: ['web-*'] } });
   // A scoped token opens no subscription of its own.
-  expect(broker.subscriptions).toBeLessThanOrEqual(1);
+  expect(broker.streams.size).toBeLessThanOrEqual(1);
 });
 
 test.each([

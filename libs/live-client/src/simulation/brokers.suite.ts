@@ -1,6 +1,6 @@
 /** A model of the brokers: a partitioned log, and subscriptions to it that lag, disconnect and reset. */
 import { Fault, sleep } from '@ringwatch/kernel';
-import type { FeedEvent } from '@ringwatch/live';
+import type { FeedEvent, SubscribeToReports } from '@ringwatch/live';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { SampleLog } from './sample-log.suite.ts';
 import type { World } from './world.suite.ts';
@@ -80,16 +80,17 @@ export class Brokers {
   }
 }
 
-/** One gateway view's subscription. */
+/** The last index of each partition of a subscription; undefined if the partition must be reset. */
+type Indexes = (number | undefined)[];
+
+/** The subscriptions of one gateway view. */
 export class Feed {
   /** While true, the subscription receives nothing, so its gateway falls behind the others. */
   stalled = false;
   /** The age from which entries are delivered. */
   lagMs = 0;
-  ended = false;
-  /** The last index of each partition; undefined if the partition must be reset. */
-  #indexes: (number | undefined)[] = [];
-  #logId = '';
+  /** The indexes of the newest subscription. */
+  #indexes: Indexes = [];
 
   constructor(
     private readonly world: World,
@@ -101,39 +102,48 @@ export class Feed {
     this.#indexes[this.world.pick(PARTITIONS)] = undefined;
   }
 
-  async *events(): AsyncGenerator<FeedEvent> {
+  async *subscribe(request: Parameters<SubscribeToReports>[0]): AsyncGenerator<FeedEvent> {
     const { world, brokers } = this;
-    while (!this.ended) {
-      await sleep(world, world.below(120));
-      if (this.stalled || this.ended) continue;
-      if (this.#logId !== brokers.logId) this.#indexes = [];
-      this.#logId = brokers.logId;
+    const { cursors = [], onlySnapshots = false, signal } = request;
+    const indexes: Indexes = cursors.map(({ fromIndex }) => fromIndex - 1);
+    let logId = cursors[0]?.logId;
+    let snapshotDueMs = 0;
+    this.#indexes = indexes;
+    if (cursors.length > 0) world.count('rewind');
+    while (!signal.aborted) {
+      await sleep(world, world.below(120), signal);
+      if (this.stalled || signal.aborted) continue;
+      if (logId !== brokers.logId || (onlySnapshots && world.monotonicMs() >= snapshotDueMs)) {
+        indexes.length = 0;
+        snapshotDueMs = world.monotonicMs() + 30_000;
+      }
+      logId = brokers.logId;
       yield { kind: 'idle' };
       for (const partition of PARTITIONS.filter(() => world.chance(0.6))) {
-        if (this.#indexes[partition] === undefined) yield* this.#reset(partition);
-        else yield* this.#catchUp(partition);
+        if (indexes[partition] === undefined) yield* this.#reset(partition, logId, indexes);
+        else if (!onlySnapshots) yield* this.#catchUp(partition, indexes);
       }
     }
   }
 
-  async *#reset(partition: number): AsyncGenerator<FeedEvent> {
+  async *#reset(partition: number, logId: string, indexes: Indexes): AsyncGenerator<FeedEvent> {
     const index = this.brokers.entries[partition]?.length ?? 0;
     const reports = hostsOf(partition).flatMap((hostId) => this.brokers.latest(hostId) ?? []);
     const shared = {
       partition,
       partitions: PARTITIONS.length,
-      logId: this.#logId,
+      logId,
       index,
       httpAddress: undefined,
     };
     yield { kind: 'reset', ...shared, reports: reports.slice(0, 1), complete: false };
     await sleep(this.world, this.world.below(150));
-    this.#indexes[partition] = index;
+    indexes[partition] = index;
     yield { kind: 'reset', ...shared, reports: reports.slice(1), complete: true };
   }
 
-  *#catchUp(partition: number): Generator<FeedEvent> {
-    let index = this.#indexes[partition] ?? 0;
+  *#catchUp(partition: number, indexes: Indexes): Generator<FeedEvent> {
+    let index = indexes[partition] ?? 0;
     for (const { writtenMs, reports, deleted } of this.brokers.entries[partition]?.slice(index) ?? []) {
       if (writtenMs + this.lagMs > this.world.monotonicMs()) return;
       index++;
@@ -143,7 +153,7 @@ export class Feed {
         yield { kind: 'disconnected', broker: 'broker', fault: new Fault('unavailable', 'killed') };
         return;
       }
-      this.#indexes[partition] = index;
+      indexes[partition] = index;
       if (deleted !== undefined) yield { kind: 'forgotten', partition, index, hostIds: [deleted] };
       // Brokers send no event for an entry without reports.
       else if (reports.length > 0)

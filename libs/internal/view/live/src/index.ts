@@ -51,6 +51,6 @@ export { DatagramSender } from './datagram/sender.ts';
 export { HUB_FEATURES, LiveHub, type LiveCounts, type Viewer } from './hub/live-hub.ts';
 export { LiveView, type LiveViewOptions } from './hub/live-view.ts';
 export { REPLAY_BYTES_MAX, REPLAY_WINDOW_MS, ReplayBuffer } from './hub/replay-buffer.ts';
-export type { FeedEvent, ReportFeed } from './hub/report-feed.ts';
+export type { FeedEvent, ReportFeed, SubscribeToReports } from './hub/report-feed.ts';
 export { SampleSlots, type SampleRequest, type SampleSource } from './samples/viewer-samples.ts';
 export { seriesChars, type FeedSeries } from './samples/wire-series.ts';

@@ -1153,7 +1153,14 @@ export interface SubscribeRequest {
    * The broker sends the keys of a schema again after 16 MiB of other keys, where a key counts as its length
    * plus 32. With this field, a key that an earlier schema has counts as 8, because the subscriber holds it once.
    */
-  readonly sharesKeys?: boolean | undefined;
+  readonly sharesKeys?:
+    | boolean
+    | undefined;
+  /**
+   * Requests resets instead of entries: one at the start, and then at most one per 30 s for each partition
+   * that has changed. Heartbeats and unreachable partitions are sent as usual. Brokers of 0.5.0 send entries.
+   */
+  readonly onlySnapshots?: boolean | undefined;
 }
 
 /** The filters of docs/reference/live-protocol.md, with the same meaning and limits. */
@@ -8199,7 +8206,7 @@ export const StreamMetricsEvent: MessageFns<StreamMetricsEvent> = {
 };
 
 function createBaseSubscribeRequest(): SubscribeRequest {
-  return { cursors: [], blocks: false, samples: undefined, sharesKeys: undefined };
+  return { cursors: [], blocks: false, samples: undefined, sharesKeys: undefined, onlySnapshots: undefined };
 }
 
 export const SubscribeRequest: MessageFns<SubscribeRequest> = {
@@ -8215,6 +8222,9 @@ export const SubscribeRequest: MessageFns<SubscribeRequest> = {
     }
     if (message.sharesKeys !== undefined) {
       writer.uint32(48).bool(message.sharesKeys);
+    }
+    if (message.onlySnapshots !== undefined) {
+      writer.uint32(56).bool(message.onlySnapshots);
     }
     return writer;
   },
@@ -8262,6 +8272,14 @@ export const SubscribeRequest: MessageFns<SubscribeRequest> = {
             }
 
             message.sharesKeys = reader.bool();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.onlySnapshots = reader.bool();
             continue;
           }
         }

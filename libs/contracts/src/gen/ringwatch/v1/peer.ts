@@ -100,7 +100,11 @@ export interface RelayRequest {
     | Cursor
     | undefined;
   /** As `SubscribeRequest.samples`. */
-  readonly samples?: SampleFilter | undefined;
+  readonly samples?:
+    | SampleFilter
+    | undefined;
+  /** As `SubscribeRequest.only_snapshots`. */
+  readonly onlySnapshots?: boolean | undefined;
 }
 
 export interface ReadRequest {
@@ -853,7 +857,7 @@ export const SampleRefusal: MessageFns<SampleRefusal> = {
 };
 
 function createBaseRelayRequest(): RelayRequest {
-  return { cursor: undefined, samples: undefined };
+  return { cursor: undefined, samples: undefined, onlySnapshots: undefined };
 }
 
 export const RelayRequest: MessageFns<RelayRequest> = {
@@ -863,6 +867,9 @@ export const RelayRequest: MessageFns<RelayRequest> = {
     }
     if (message.samples !== undefined) {
       SampleFilter.encode(message.samples, writer.uint32(18).fork()).join();
+    }
+    if (message.onlySnapshots !== undefined) {
+      writer.uint32(24).bool(message.onlySnapshots);
     }
     return writer;
   },
@@ -894,6 +901,14 @@ export const RelayRequest: MessageFns<RelayRequest> = {
             }
 
             message.samples = SampleFilter.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.onlySnapshots = reader.bool();
             continue;
           }
         }

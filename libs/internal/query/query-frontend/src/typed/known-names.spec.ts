@@ -6,7 +6,7 @@ import { labelsQuery, metricNamesQuery } from './rest-schemas.ts';
 
 const live: SourceStatus = { state: 'live', partial: false, missing: [], sinceMs: 0 };
 
-function namesOf(feed: { ageMs?: number; primed?: boolean; status?: SourceStatus } = {}): KnownNames {
+function namesOf(feed: { ageMs?: number; isReloaded?: boolean; status?: SourceStatus } = {}): KnownNames {
   const latest = new LatestTable();
   for (const [hostId, keys] of [
     ['a', ['cpu_seconds_total{cpu="0"}', 'cpu_seconds_total{cpu="1"}', 'load1']],
@@ -16,7 +16,7 @@ function namesOf(feed: { ageMs?: number; primed?: boolean; status?: SourceStatus
     const labels = { rack: hostId, os: 'linux' };
     latest.offer({ hostId, timestamp: 1, intervalMs: 0, labels, schema, values: keys.map(() => 1) });
   }
-  return new KnownNames(latest, { ageMs: 5, primed: true, status: live, ...feed });
+  return new KnownNames(latest, { ageMs: 5, isReloaded: true, status: live, ...feed });
 }
 
 const metrics = (names: KnownNames, query: object) => names.metrics(checkQuery(metricNamesQuery, query));
@@ -56,11 +56,11 @@ test('an incomplete feed makes the response partial and describes the gap', () =
     gaps: [{ cause: 'behind' }],
     stalenessMs: 4_000,
   });
-  expect(metrics(namesOf({ primed: false }), {})).toMatchObject({ partial: true, stalenessMs: 5 });
+  expect(metrics(namesOf({ isReloaded: false }), {})).toMatchObject({ partial: true, stalenessMs: 5 });
 });
 
 test('a request fails until a broker has responded, instead of returning an empty list', () => {
-  const names = namesOf({ ageMs: Infinity, primed: false });
+  const names = namesOf({ ageMs: Infinity, isReloaded: false });
   expect(() => metrics(names, {})).toThrow(expect.objectContaining({ reason: 'no_broker_yet' }));
 });
 

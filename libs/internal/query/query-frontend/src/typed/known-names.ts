@@ -12,7 +12,7 @@ import type { labelsQuery, metricNamesQuery } from './rest-schemas.ts';
 export class KnownNames {
   constructor(
     private readonly latest: Pick<LatestTable, 'names'>,
-    private readonly feed: Pick<ReportFeed, 'ageMs' | 'primed' | 'status'>,
+    private readonly feed: Pick<ReportFeed, 'ageMs' | 'isReloaded' | 'status'>,
   ) {}
 
   /** @throws {Fault} `unavailable` with the reason `no_broker_yet`, until a broker has responded. */
@@ -30,14 +30,14 @@ export class KnownNames {
   }
 
   #completeness(): GapFields & { partial: boolean; stalenessMs: number } {
-    const { ageMs, primed, status } = this.feed;
+    const { ageMs, isReloaded, status } = this.feed;
     if (!Number.isFinite(ageMs)) {
       throw new Fault('unavailable', 'no broker has responded yet; retry shortly', {
         reason: 'no_broker_yet',
       });
     }
     const missing = [...status.missing];
-    if (!primed) missing.push('the brokers have not sent all hosts yet');
+    if (!isReloaded) missing.push('the brokers have not sent all hosts yet');
     const partial = missing.length > 0;
     // The names come from the gateway's copy of the latest reports, which lags for any of these reasons.
     const gaps = missing.map(() => ({ cause: 'behind' as const }));

@@ -14,7 +14,8 @@ import { report } from '../fake.ts';
 import { Queries, type QueryBrokers } from './queries.ts';
 
 function queriesOf(brokers: QueryBrokers, latest = new LatestTable(), scope = HostScope.ALL): Queries {
-  return new Queries({ brokers, latest, feed: { ageMs: 0, primed: true }, scope });
+  const view = { latest, feed: { ageMs: 0, primed: true }, isCurrent: true, wake: () => undefined };
+  return new Queries({ brokers, view, scope });
 }
 
 /** Brokers that list `ids` in UTF-16 code unit order, as real brokers do. */

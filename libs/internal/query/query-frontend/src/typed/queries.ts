@@ -21,7 +21,7 @@ import {
   type ListHostsReply,
 } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
-import type { LatestTable, LiveReport, ReportFeed } from '@ringwatch/live';
+import type { LatestTable, LiveReport, LiveView, ReportFeed } from '@ringwatch/live';
 import { reportsOfResponse, queriedSeriesKey, MetricSelection, toPlain } from '@ringwatch/metrics';
 import type { z } from 'zod';
 import { brokerFault } from '../broker-fault.ts';
@@ -52,6 +52,8 @@ import {
 
 /** How long after the last contact with a broker the last known reports are still served. */
 export const LAST_KNOWN_MAX_MS = 60_000;
+/** A resting view's table is at most this much older than its last event: the period of its snapshots. */
+const RESTING_LAG_MS = 30_000;
 
 type HostResponse = z.output<typeof host>;
 
@@ -82,8 +84,9 @@ export type QueryBrokers = Pick<
 
 export interface QueriesOptions {
   readonly brokers: QueryBrokers;
-  readonly latest: LatestTable;
-  readonly feed: Pick<ReportFeed, 'ageMs' | 'primed'>;
+  readonly view: Pick<LiveView, 'latest' | 'isCurrent' | 'wake'> & {
+    readonly feed: Pick<ReportFeed, 'ageMs' | 'primed'>;
+  };
   /** Responses contain only the hosts in this scope. */
   readonly scope: HostScope;
   /** For the brokers' slow-query log. */
@@ -93,14 +96,14 @@ export interface QueriesOptions {
 export class Queries {
   readonly #brokers: QueryBrokers;
   readonly #latest: LatestTable;
-  readonly #feed: QueriesOptions['feed'];
+  readonly #view: QueriesOptions['view'];
   readonly #scope: HostScope;
   readonly #client: string | undefined;
 
-  constructor({ brokers, latest, feed, scope, client }: QueriesOptions) {
+  constructor({ brokers, view, scope, client }: QueriesOptions) {
     this.#brokers = brokers;
-    this.#latest = latest;
-    this.#feed = feed;
+    this.#latest = view.latest;
+    this.#view = view;
     this.#scope = scope;
     this.#client = client;
   }
@@ -108,8 +111,7 @@ export class Queries {
   forClient(client: string): Queries {
     return new Queries({
       brokers: this.#brokers,
-      latest: this.#latest,
-      feed: this.#feed,
+      view: this.#view,
       scope: this.#scope,
       client,
     });
@@ -274,6 +276,8 @@ export class Queries {
       const reply = await withPublicFault(past);
       return latestResponseOf(reply, this.#latest);
     }
+    // A client that polls must not get older reports during an outage than it already had.
+    this.#view.wake();
     try {
       const reply = await withPublicFault(this.#brokers.getLatest(newest, { signal }));
       return latestResponseOf(reply, this.#latest);
@@ -291,8 +295,9 @@ export class Queries {
 
   /** @throws `fault` if the gateway has no snapshot, or if the snapshot is too old. */
   #lastKnown(query: z.output<typeof latestQuery>, fault: Fault): z.output<typeof latestResponse> {
-    const stalenessMs = Math.round(this.#feed.ageMs);
-    if (!this.#feed.primed || stalenessMs > LAST_KNOWN_MAX_MS) throw fault;
+    const { feed, isCurrent } = this.#view;
+    if (!feed.primed || feed.ageMs > LAST_KNOWN_MAX_MS) throw fault;
+    const stalenessMs = Math.round(feed.ageMs) + (isCurrent ? 0 : RESTING_LAG_MS);
     const wanted = new Set(query.host);
     const known = [...this.#latest.values()]
       .filter(({ hostId }) => hostId > query.after && (wanted.size === 0 || wanted.has(hostId)))

@@ -13,7 +13,8 @@ import type { LiveCounts } from '@ringwatch/live';
 import type { FleetView } from './fleet-view.ts';
 
 export interface FleetViewsOptions {
-  readonly open: (scope: HostScope, signal: AbortSignal) => FleetView;
+  /** `all` is the view of all hosts, and undefined while that view is opened. */
+  readonly open: (scope: HostScope, signal: AbortSignal, all: FleetView | undefined) => FleetView;
   readonly clock: Clock;
   /** Default: every client may read all hosts. */
   readonly access?: { identify(headers: IncomingHttpHeaders): Identity } | undefined;
@@ -104,7 +105,7 @@ export class FleetViews {
       });
     }
     const end = new AbortController();
-    const view = this.#options.open(scope, end.signal);
+    const view = this.#options.open(scope, end.signal, scope.isAll ? undefined : this.#all);
     this.#views.set(scope.key, { view, end, usedMs: this.#options.clock.monotonicMs() });
     return view;
   }

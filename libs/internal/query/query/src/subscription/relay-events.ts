@@ -2,7 +2,7 @@
 import type { Cursor, SampleFilter, SubscribeEvent } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { idleAt, messagesOf, SentSchemas, STREAMS_SAMPLES } from './feed-messages.ts';
-import { cursorAfter, readLocalFeed, type FeedSource } from './feed/partition-feed.ts';
+import { cursorAfter, readLocalFeed, type FeedSource, type LocalFeeds } from './feed/partition-feed.ts';
 import { compileSelection } from './feed/sample-selection.ts';
 
 /**
@@ -11,7 +11,7 @@ import { compileSelection } from './feed/sample-selection.ts';
  * or its replica lags or knows no leader.
  */
 export async function* relayEvents(
-  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'isLagging' | 'partitionCount' | 'selection'>,
+  source: LocalFeeds & Pick<FeedSource, 'partitionCount'>,
   from: Cursor,
   signal: AbortSignal,
 ): AsyncGenerator<SubscribeEvent> {

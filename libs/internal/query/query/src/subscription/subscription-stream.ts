@@ -13,6 +13,7 @@ import {
   FROM_RESET,
   readPartitionFeed,
   sampleSource,
+  snapshotSource,
   type FeedSource,
 } from './feed/partition-feed.ts';
 
@@ -76,7 +77,8 @@ export async function serveSubscription(
   const { partitionCount, httpPort, clock } = source;
   const { cursors, samples } = request;
   const blocks = request.blocks || samples !== undefined;
-  const feeds = samples === undefined ? source : sampleSource(source, samples);
+  const reportFeeds = request.onlySnapshots === true ? snapshotSource(source) : source;
+  const feeds = samples === undefined ? reportFeeds : sampleSource(source, samples);
   const gone = new AbortController();
   call.once('cancelled', () => gone.abort());
   const signal = AbortSignal.any([gone.signal, draining]);

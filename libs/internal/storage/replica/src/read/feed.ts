@@ -52,6 +52,8 @@ export interface FeedCursor {
 const RESET_REPORTS = 500;
 /** The period of the `idle` events, which serve as heartbeats. */
 export const IDLE_MS = 1_000;
+/** The shortest time between two resets of {@link Feed.readSnapshots}. */
+export const SNAPSHOT_EVERY_MS = 30_000;
 /** How long a cursor that is ahead of the replica waits. It is longer than an election. */
 export const CATCH_UP_MS = 10_000;
 /** The delay before a failed log read is retried. */
@@ -107,6 +109,26 @@ export class Feed {
       if (event.kind === 'idle' && clock.monotonicMs() < heartbeatAtMs) continue;
       yield event;
       heartbeatAtMs = nextHeartbeatMs(clock);
+    }
+  }
+
+  /**
+   * Yields a reset, heartbeats at its index, and a further reset when it is outdated and SNAPSHOT_EVERY_MS
+   * old. It reads no entries, and they do not wake it.
+   */
+  async *readSnapshots(signal: AbortSignal): AsyncGenerator<FeedEvent> {
+    const { state, clock, nowMs = () => clock.nowMs() } = this.options;
+    let index = -1;
+    let dueMs = -Infinity;
+    while (!signal.aborted && !this.#isOver) {
+      if (index !== state.appliedIndex && clock.monotonicMs() >= dueMs) {
+        index = state.appliedIndex;
+        dueMs = clock.monotonicMs() + SNAPSHOT_EVERY_MS;
+        yield* this.#reset(index, nowMs());
+      } else {
+        yield { kind: 'idle', index };
+      }
+      await sleep(clock, alignedDelayMs(clock, IDLE_MS), signal);
     }
   }
 

@@ -147,7 +147,7 @@ export class ChannelGroup {
 
   /** Starts the waiting subscriptions if possible. The hub must have just flushed (invariant 1). */
   startWaiting(): void {
-    const { latest, ready } = this.context;
+    const { latest, ready, replay } = this.context;
     const position = this.channel.lossless ? this.#position : undefined;
     if (this.#waiting.size === 0 || this.#held.length > 0 || !ready()) return;
     if (this.channel.lossless && position === undefined) return;
@@ -158,6 +158,7 @@ export class ChannelGroup {
     // The copy is needed because a rejected resume adds its subscriber again.
     for (const [subscriber, from] of Array.from(this.#waiting)) {
       if (!this.#waiting.has(subscriber)) continue; // Its socket was closed meanwhile.
+      if (from !== undefined && !replay.prepare(from)) continue;
       if (from !== undefined && this.#resume(subscriber, from, snapshot)) continue;
       if (this.#isAhead(subscriber)) continue;
       const { link, id } = subscriber;

@@ -4,7 +4,7 @@ import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { encodeFrame, type ServerFrame, type SubscribeFrame } from '../frame.ts';
 import { parseServerFrame } from '../parse-server-frame.ts';
 import type { Viewer } from './live-hub.ts';
-import { LiveView, type LiveViewOptions } from './live-view.ts';
+import { LiveView, REST_AFTER_MS, type LiveViewOptions } from './live-view.ts';
 import type { FeedEvent } from './report-feed.ts';
 
 export function report(hostId: string, timestamp: number, key = 'load1'): Report {
@@ -36,34 +36,48 @@ export class TestViewer implements Viewer {
   }
 }
 
+export function subscribeViewer(
+  { hub }: LiveView,
+  fields: Omit<SubscribeFrame, 'type' | 'id'>,
+  viewer = new TestViewer(),
+): TestViewer {
+  hub.enter(viewer);
+  hub.receive(viewer, encodeFrame({ type: 'subscribe', id: 's', ...fields }));
+  return viewer;
+}
+
+/** A view that is kept awake, so that it has only one subscription. */
 export class TestView extends LiveView {
   readonly #queue: FeedEvent[] = [];
-  #wake = (): void => undefined;
+  #notify = (): void => undefined;
 
   constructor(
-    options: Pick<LiveViewOptions, 'replay' | 'inScope' | 'observer' | 'samples'> & { clock: FakeClock },
+    options: Pick<LiveViewOptions, 'replay' | 'scope' | 'observer' | 'samples'> & { clock: FakeClock },
   ) {
-    super({ ...options, intervalMs: () => 1_000, backends: {} });
-    void this.follow(this.#events());
+    super({ ...options, intervalMs: () => 1_000, backends: {}, subscribe: () => this.#events() });
+    const stayAwake = (): void => {
+      this.wake();
+      options.clock.after(REST_AFTER_MS / 2, stayAwake);
+    };
+    stayAwake();
+    void this.follow(new AbortController().signal);
   }
 
   async push(...events: FeedEvent[]): Promise<void> {
     this.#queue.push(...events);
-    this.#wake();
+    this.#notify();
     do await settle();
     while (this.#queue.length > 0);
   }
 
-  subscribe(fields: Omit<SubscribeFrame, 'type' | 'id'>, viewer = new TestViewer()): TestViewer {
-    this.hub.enter(viewer);
-    this.hub.receive(viewer, encodeFrame({ type: 'subscribe', id: 's', ...fields }));
-    return viewer;
+  subscribe(fields: Omit<SubscribeFrame, 'type' | 'id'>, viewer?: TestViewer): TestViewer {
+    return subscribeViewer(this, fields, viewer);
   }
 
   async *#events(): AsyncGenerator<FeedEvent> {
     for (;;) {
       const event = this.#queue.shift();
-      if (event === undefined) await new Promise<void>((resolve) => (this.#wake = resolve));
+      if (event === undefined) await new Promise<void>((resolve) => (this.#notify = resolve));
       else yield event;
     }
   }

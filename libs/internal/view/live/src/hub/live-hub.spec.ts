@@ -32,7 +32,7 @@ beforeEach(() => {
     status: () => status,
     intervalMs: () => 1_000,
     backends: {},
-    replay: { buffer: new ReplayBuffer(clock), inScope: () => true },
+    replay: { buffer: new ReplayBuffer(clock), inScope: () => true, prepare: () => true },
     position: () => undefined,
   });
   hub.start();
@@ -309,7 +309,7 @@ test("the table's host limit is reported only to viewers that may be missing hos
     status: () => status,
     intervalMs: () => 1,
     backends: {},
-    replay: { buffer: new ReplayBuffer(clock), inScope: () => true },
+    replay: { buffer: new ReplayBuffer(clock), inScope: () => true, prepare: () => true },
     position: () => undefined,
   });
   for (const host of ['a', 'b', 'c']) apply(host, 1);

@@ -65,7 +65,9 @@ export interface LiveHubOptions {
   readonly clock: Clock;
   readonly latest: LatestTable;
   readonly replay: ReplaySource;
-  /** False until the first snapshot from the brokers is complete. */
+  /** Called before a subscription to reports starts. */
+  readonly onSubscribe?: (() => void) | undefined;
+  /** False while subscriptions must wait for a snapshot from the brokers. */
   readonly ready: () => boolean;
   /** The position of all published changes: the same object until it changes. Undefined during a reload. */
   readonly position: () => Position | undefined;
@@ -290,6 +292,7 @@ export class LiveHub {
   }
 
   #subscribe(state: ViewerState, frame: SubscribeFrame): void {
+    this.#options.onSubscribe?.();
     this.#flush(this.#options.position());
     const { id, from, everyMs = 0 } = frame;
     const filter = compileFilter(frame);

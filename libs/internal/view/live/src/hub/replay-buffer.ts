@@ -86,10 +86,14 @@ export class ReplayBuffer {
     log.head = index;
   }
 
-  /** Appends a complete entry. An entry without reports or deletions only advances the head. */
-  append(entry: LogEntry): void {
+  /**
+   * Appends a complete entry. An entry without reports or deletions only advances the head. During a rewind
+   * two feeds append, so an entry is ignored if the buffer has it, or has not reached `previousIndex`.
+   */
+  append(entry: LogEntry, previousIndex: number): void {
     const log = this.#logs[entry.partition];
-    if (log === undefined || (entry.index <= log.head && entry.deleted.length === 0)) return;
+    if (log === undefined || previousIndex > log.head || entry.index < log.head) return;
+    if (entry.index === log.head && entry.deleted.length === 0) return;
     const last = Math.max(log.head, log.entries.at(-1)?.index ?? 0);
     const index = entry.index > log.head ? entry.index : last + INDEX_STEP;
     log.head = Math.max(log.head, entry.index);

@@ -4,12 +4,12 @@ import { packValues, schemaOf } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { encodeFrame, type WireHost } from '../frame.ts';
 import { CONFLATE_FROM_BYTES } from '../limits.ts';
+import { TestView } from './gateway.suite.ts';
 import { TICK_MS } from './live-hub.ts';
-import { LiveView } from './live-view.ts';
 import { ReplayBuffer } from './replay-buffer.ts';
 import type { FeedEvent } from './report-feed.ts';
 
-async function* wideReports(): AsyncGenerator<FeedEvent> {
+function* wideReports(): Generator<FeedEvent> {
   const log = { partition: 0, partitions: 1, logId: 'log', httpAddress: undefined };
   yield { kind: 'reset', ...log, index: 0, reports: [], complete: true };
   const schema = schemaOf(Array.from({ length: 200 }, (_, column) => `m${column}`));
@@ -22,13 +22,8 @@ async function* wideReports(): AsyncGenerator<FeedEvent> {
 
 test("a long replay leaves buffer capacity for the viewer's other subscriptions", async () => {
   const clock = new FakeClock();
-  const view = new LiveView({
-    clock,
-    replay: new ReplayBuffer(clock),
-    intervalMs: () => 1_000,
-    backends: {},
-  });
-  await view.follow(wideReports());
+  const view = new TestView({ clock, replay: new ReplayBuffer(clock) });
+  await view.push(...wideReports());
   const viewer = {
     bufferedBytes: 0,
     send: (data: string | Buffer): void => void (viewer.bufferedBytes += data.length),
@@ -47,12 +42,7 @@ test("a long replay leaves buffer capacity for the viewer's other subscriptions"
 
 test('a viewer that resumes ahead of the gateway gets no outdated labels', async () => {
   const clock = new FakeClock();
-  const view = new LiveView({
-    clock,
-    replay: new ReplayBuffer(clock),
-    intervalMs: () => 1_000,
-    backends: {},
-  });
+  const view = new TestView({ clock, replay: new ReplayBuffer(clock) });
   const shared = {
     hostId: 'a',
     intervalMs: 0,
@@ -70,7 +60,9 @@ test('a viewer that resumes ahead of the gateway gets no outdated labels', async
       yield { kind: 'applied', partition: 0, index, reports: [report] };
     }
   }
-  const ended = view.follow(events());
+  const ended = (async () => {
+    for await (const event of events()) await view.push(event);
+  })();
   await clock.advance(TICK_MS);
   const hosts: WireHost[] = [];
   const send = (data: string | Buffer): void =>

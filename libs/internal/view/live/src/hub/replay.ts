@@ -26,6 +26,8 @@ const REPORT_BYTES = 100;
 export interface ReplaySource {
   readonly buffer: ReplayBuffer;
   readonly inScope: (hostId: string) => boolean;
+  /** Requests the entries after `from`. Returns false until the buffer can tell whether it covers them. */
+  readonly prepare: (from: Position) => boolean;
 }
 
 interface Page {

@@ -46,6 +46,13 @@ export type FeedEvent =
   | { readonly kind: 'idle'; readonly reached?: LogEvent; readonly unreachable?: number }
   | { readonly kind: 'disconnected'; readonly broker: string; readonly fault: Fault };
 
+/** Subscribes to the reports of all hosts until the signal aborts; see `subscribe` of the same package. */
+export type SubscribeToReports = (request: {
+  readonly cursors?: readonly { partition: number; logId: string; fromIndex: number }[];
+  readonly onlySnapshots?: boolean;
+  readonly signal: AbortSignal;
+}) => AsyncIterable<FeedEvent>;
+
 /** The interval of a broker's heartbeats. */
 const IDLE_MS = 1_000;
 /** Brokers send an event every second. */
@@ -90,6 +97,8 @@ export class ReportFeed {
   /** The last applied index of each partition; undefined until its reset is complete. */
   #indexes: (number | undefined)[] = [];
   #position: Position | undefined;
+  /** The partitions that have had no reset since {@link expectReload}. */
+  readonly #outdated = new Set<number>();
   /** The partitions without a reachable replica, as the connected broker reports them. */
   readonly #unreachable = new Set<number>();
   #lastEventMs: number | undefined;
@@ -115,6 +124,16 @@ export class ReportFeed {
   get position(): Position | undefined {
     if (this.#position !== undefined || !this.#isLoaded) return this.#position;
     return (this.#position = { logId: this.#logId, indexes: [...this.#indexes] as number[] });
+  }
+
+  /** The last applied index of each partition; undefined until its reset is complete. */
+  get indexes(): readonly (number | undefined)[] {
+    return this.#indexes;
+  }
+
+  /** True if every reachable partition has had a complete reset since {@link expectReload}. */
+  get isReloaded(): boolean {
+    return this.#primed && this.#outdated.isSubsetOf(this.#unreachable);
   }
 
   get #isLoaded(): boolean {
@@ -155,16 +174,26 @@ export class ReportFeed {
     this.#cancelCheck();
   }
 
+  /** Announces that the next events come from a new subscription, which starts with resets. */
+  expectReload(): void {
+    this.#dropConnectionState();
+    for (const partition of this.#indexes.keys()) this.#outdated.add(partition);
+  }
+
+  /** An interrupted reset or entry starts over. */
+  #dropConnectionState(): void {
+    this.#listed.clear();
+    this.#parts.clear();
+    this.#unreachable.clear();
+  }
+
   #handle(event: FeedEvent): void {
     const { clock, describeFault, inScope } = this.#options;
     if (event.kind === 'disconnected') {
       const trouble = describeFault?.(event.fault) ?? event.fault.detail;
       const why = `broker ${event.broker} does not answer: ${trouble}`;
       this.#disconnects++;
-      // An interrupted reset or entry starts over.
-      this.#listed.clear();
-      this.#parts.clear();
-      this.#unreachable.clear();
+      this.#dropConnectionState();
       this.#down = { why, sinceMs: this.#down?.sinceMs ?? clock.monotonicMs() };
       return;
     }
@@ -205,7 +234,7 @@ export class ReportFeed {
     const index = this.#indexes[entry.partition];
     if (index === undefined) return;
     if (entry.index > index) this.#setIndex(entry.partition, entry.index);
-    this.#options.replay?.append(entry);
+    this.#options.replay?.append(entry, index);
   }
 
   #setIndex(partition: number, index: number | undefined): void {
@@ -220,6 +249,7 @@ export class ReportFeed {
     if (this.#logId !== logId || this.#indexes.length !== partitions) {
       if (this.#logId !== '') latest.clear();
       this.#hosts.clear();
+      this.#outdated.clear();
       this.#listed.clear();
       this.#indexes = Array.from({ length: partitions }, () => undefined);
       replay?.open(logId, partitions);
@@ -241,6 +271,7 @@ export class ReportFeed {
       [...(this.#hosts.get(partition) ?? [])].filter((hostId) => !listed.has(hostId)),
     );
     this.#hosts.set(partition, listed);
+    this.#outdated.delete(partition);
     this.#setIndex(partition, index);
     replay?.reset(partition, index);
     if (this.#hasAllReachable) this.#complete();

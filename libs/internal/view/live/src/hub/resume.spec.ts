@@ -128,7 +128,7 @@ describe('a resume', () => {
 
   test('in a scope reveals neither reports nor deletions of other hosts', async () => {
     await view.push(applied(11, report('a', 2), report('web', 2)), deleted(12, 'a'));
-    const scoped = new TestView({ clock, replay, inScope: (hostId) => hostId === 'web' });
+    const scoped = new TestView({ clock, replay, scope: { has: (hostId) => hostId === 'web', all: view } });
     await scoped.push(reset(12, report('web', 2)));
     const viewer = scoped.subscribe({ from: at(10) });
     await tick();

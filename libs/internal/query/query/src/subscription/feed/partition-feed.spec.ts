@@ -48,10 +48,11 @@ interface Scenario {
   readonly blocks?: boolean;
   readonly servesAll?: boolean;
   readonly samples?: SampleFilter;
+  readonly onlySnapshots?: boolean;
 }
 
 function subscribeTo(cluster: FaultyCluster, scenario: Scenario = {}) {
-  const { tamper = (cursor) => cursor, blocks = true, samples } = scenario;
+  const { tamper = (cursor) => cursor, blocks = true, samples, onlySnapshots } = scenario;
   const { cutOff } = cluster;
   /** The replica of a broker that is cut off stays at the start of the log. */
   const stale = new PartitionBench({ clock: cluster.clock, defer: queueMicrotask });
@@ -72,18 +73,18 @@ function subscribeTo(cluster: FaultyCluster, scenario: Scenario = {}) {
     ...brokerOf('self'),
     servesAll: () => scenario.servesAll === true,
     replicasOf: cluster.replicasOf,
-    relay: (id, cursor, signal, filter) =>
+    relay: (id, cursor, signal, { samples: filter, onlySnapshots } = {}) =>
       cluster.transmit(
         id,
         filter === undefined
-          ? relayEvents(brokerOf(id), tamper(cursor), signal)
+          ? relayEvents({ ...brokerOf(id), onlySnapshots }, tamper(cursor), signal)
           : relaySamples(brokerOf(id), tamper(cursor), filter, signal),
       ),
     httpPort: () => 0,
   };
   const [subscriber, sent] = [new Subscriber(), benches.map((): string[] => [])];
   const served = serveSubscription(
-    { cursors: [], blocks, samples },
+    { cursors: [], blocks, samples, onlySnapshots },
     subscriber,
     source,
     new AbortController().signal,
@@ -177,12 +178,12 @@ test.for([
   expect({ hostIds: subscriber.hostIds[0], unreachable: [...subscriber.unreachable] }).toEqual(expected);
 });
 
-test.for([undefined, SAMPLES])(
+test.for<Scenario>([{}, { samples: SAMPLES }, { onlySnapshots: true }])(
   'a broker that serves all partitions names them while they are cut off or stopped',
-  async (samples) => {
+  async (scenario) => {
     const cluster = new FaultyCluster(1, PARTITIONS);
     for (const tenure of cluster.tenures) tenure.set('self', {});
-    const { benches, subscriber, close } = subscribeTo(cluster, { servesAll: true, samples });
+    const { benches, subscriber, close } = subscribeTo(cluster, { servesAll: true, ...scenario });
     await settle();
     cluster.cutOff.add('self');
     await cluster.clock.advance(2_500);
@@ -198,6 +199,22 @@ test.for([undefined, SAMPLES])(
     expect([...subscriber.unreachable]).toEqual([1]);
   },
 );
+
+test.for(['self', 'b'])('the replica on %s sends snapshots every 30 s, if it has changed', async (holder) => {
+  const cluster = new FaultyCluster(1, PARTITIONS);
+  cluster.tenures[0] = new Map([[holder, {}]]);
+  const { subscriber, send, close } = subscribeTo(cluster, { onlySnapshots: true });
+  await cluster.clock.advance(1_000);
+  await send(0);
+  await cluster.clock.advance(25_000);
+  expect(subscriber.hostIds[0]).toEqual([]);
+  await cluster.clock.advance(10_000);
+  expect(subscriber.hostIds[0]).toEqual(['host-0-0']);
+  await cluster.clock.advance(40_000);
+  await close();
+  expect(subscriber.hostIds[0]).toEqual(['host-0-0']);
+  expect(subscriber.unreachable).not.toContain(0);
+});
 
 test('the merged stream names an unreachable partition', async () => {
   const cluster = new FaultyCluster(1, PARTITIONS);

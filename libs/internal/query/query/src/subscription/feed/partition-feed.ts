@@ -9,7 +9,7 @@
  *    uses no relay keeps reading it. It names a lag at once, and a missing leader after LEADERLESS_GRACE_MS.
  * 5. Samples are selected by the broker that has the replica. A peer that cannot do so counts as unreachable.
  */
-import type { Applied, Cursor, SampleFilter, SubscribeEvent } from '@ringwatch/contracts';
+import type { Applied, Cursor, RelayRequest, SampleFilter, SubscribeEvent } from '@ringwatch/contracts';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import { decodeBlock, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
 import type { FeedCursor, FeedEvent, ReplicaReader, SampleSelection } from '@ringwatch/replica';
@@ -40,6 +40,8 @@ export interface LocalFeeds {
   readonly isLagging?: (partition: number) => boolean;
   /** Makes the feeds yield these samples instead of reports. */
   readonly selection?: SampleSelection | undefined;
+  /** Makes the feeds yield periodic resets instead of entries. */
+  readonly onlySnapshots?: boolean | undefined;
 }
 
 export interface FeedSource extends LocalFeeds {
@@ -53,7 +55,7 @@ export interface FeedSource extends LocalFeeds {
     address: string,
     cursor: Cursor,
     signal: AbortSignal,
-    samples?: SampleFilter,
+    content?: Omit<RelayRequest, 'cursor'>,
   ) => AsyncIterable<SubscribeEvent>;
   readonly clock: Clock;
 }
@@ -63,7 +65,17 @@ export function sampleSource(source: FeedSource, filter: SampleFilter): FeedSour
   return {
     ...source,
     selection: compileSelection(filter, source.clock),
-    relay: (address, cursor, signal) => skipOpening(source.relay(address, cursor, signal, filter)),
+    relay: (address, cursor, signal) =>
+      skipOpening(source.relay(address, cursor, signal, { samples: filter })),
+  };
+}
+
+/** Returns a source whose feeds and relays yield periodic resets instead of entries. */
+export function snapshotSource(source: FeedSource): FeedSource {
+  return {
+    ...source,
+    onlySnapshots: true,
+    relay: (address, cursor, signal) => source.relay(address, cursor, signal, { onlySnapshots: true }),
   };
 }
 
@@ -84,7 +96,7 @@ export function cursorAfter({ logId }: FeedCursor, event: PartitionEvent): FeedC
 
 /** Yields this broker's own events, until its replica stops, lags, loses its leader or no longer serves. */
 export async function* readLocalFeed(
-  { feedOf, isLeaderless = () => false, isLagging = () => false, selection }: LocalFeeds,
+  { feedOf, isLeaderless = () => false, isLagging = () => false, selection, onlySnapshots }: LocalFeeds,
   partition: number,
   from: FeedCursor,
   signal: AbortSignal,
@@ -93,7 +105,8 @@ export async function* readLocalFeed(
   if (from.fromIndex > 0 && isCutOff()) return;
   let [cursor, feed] = [from, feedOf(partition)];
   while (feed !== undefined && !signal.aborted) {
-    for await (const event of feed.read(cursor, signal, selection)) {
+    const events = onlySnapshots === true ? feed.readSnapshots(signal) : feed.read(cursor, signal, selection);
+    for await (const event of events) {
       // A replica that has left its group, or is cut off from it, only idles.
       if (event.kind === 'idle' && (feedOf(partition) === undefined || isCutOff())) return;
       cursor = cursorAfter(cursor, event);
@@ -121,6 +134,7 @@ export async function* readPartitionFeed(
   const local: LocalFeeds = {
     feedOf: source.feedOf,
     selection: source.selection,
+    onlySnapshots: source.onlySnapshots,
     // A broker that uses no relay has no better source than its own replica.
     isLeaderless: (at) => source.isLeaderless?.(at) === true && !source.servesAll(),
     isLagging: (at) => source.isLagging?.(at) === true && !source.servesAll(),
