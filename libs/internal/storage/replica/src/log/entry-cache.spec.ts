@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { EntryCache } from './entry-cache.ts';
+import { EntryMemory } from './entry-memory.ts';
 
 /** A partition with entries of these sizes in memory, oldest first. */
 function ownerOf(cache: EntryCache) {
@@ -42,8 +43,8 @@ test('a dropped entry frees its bytes, and the later entries of its partition ke
 });
 
 test('memory for entries is aligned to 8 bytes and overlaps no other', () => {
-  const cache = new EntryCache();
-  const entries = [1, 8, 13, 100_000, 24, 200_000].map((bytes) => cache.allocate(bytes).fill(bytes % 251));
+  const memory = new EntryMemory(true);
+  const entries = [1, 8, 13, 100_000, 24, 200_000].map((bytes) => memory.allocate(bytes).fill(bytes % 251));
   expect(entries.map(({ byteOffset }) => byteOffset % 8)).toEqual(entries.map(() => 0));
   expect(entries.every((entry) => entry.every((byte) => byte === entry.length % 251))).toBe(true);
 });

@@ -1,5 +1,4 @@
 /** The cache of recent log entries that all partitions of a process share. */
-import { EntryMemory } from './entry-memory.ts';
 
 /** The cached entries of one partition. */
 export interface Evictable {
@@ -11,7 +10,6 @@ const CACHE_BYTES_MAX = 256 * 1024 * 1024;
 
 /** Caches the newest entries of all partitions in apply order, up to a size limit. */
 export class EntryCache {
-  readonly #memory = new EntryMemory(true);
   /** The owner of each entry, oldest first. Evicted positions are compacted away periodically. */
   #order: Evictable[] = [];
   #next = 0;
@@ -25,11 +23,6 @@ export class EntryCache {
 
   get bytes(): number {
     return this.#bytes;
-  }
-
-  /** Allocates a buffer for a new entry. It is 8-byte aligned and can be shared with other threads. */
-  allocate(bytes: number): Buffer {
-    return this.#memory.allocate(bytes);
   }
 
   /** Accounts for a new entry of `owner`, and evicts old ones. The newest entry is never evicted. */

@@ -37,6 +37,7 @@ test('reading an entry that is trimmed concurrently fails', async () => {
 
 test.each([
   ['flush', false],
+  ['feed', false],
   ['query', true],
 ] as const)('after a %s of old entries, unflushed entries stay cached: %s', async (purpose, isCached) => {
   const { log, retained } = await retainedOf(1_000_000);

@@ -29,7 +29,7 @@ import { SampleIndex } from './sample-index.ts';
 import type { LogEntry, ReplicaLog } from '../ports.ts';
 
 /** The default size of one read. It is small because the reader creates an object for every report. */
-const READ_BYTES = 128 * 1024;
+export const READ_BYTES = 128 * 1024;
 /** The minimum size of a read from the log's files, which has a higher fixed cost. */
 const READ_BACK_BYTES = 1024 * 1024;
 
@@ -139,7 +139,7 @@ export class RetainedLog {
   async read(
     from: number,
     bytesMax = READ_BYTES,
-    purpose: 'query' | 'flush' = 'query',
+    purpose: 'query' | 'flush' | 'feed' = 'query',
   ): Promise<readonly RetainedEntry[]> {
     if (purpose === 'query' && from < this.#recentFrom) this.#isQueried = true;
     if (from >= this.#cachedFrom) return this.#readCached(from, bytesMax);

@@ -23,7 +23,13 @@ import {
 import type { Report } from '@ringwatch/metrics';
 import { latestOf, ReportStatus, type PartitionState } from '@ringwatch/partition';
 import { maskReportsEntry } from '../deletion/mask-log.ts';
-import { deletedHosts, hasReports, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
+import {
+  deletedHosts,
+  hasReports,
+  READ_BYTES,
+  type RetainedEntry,
+  type RetainedLog,
+} from '../log/retained-log.ts';
 import { SampleReader, type SampleSelection, type SelectedSeries } from './sample-reader.ts';
 
 export type FeedEvent =
@@ -204,7 +210,7 @@ export class Feed {
   async #entries(from: number, signal: AbortSignal): Promise<readonly RetainedEntry[]> {
     const { retained, clock, state } = this.options;
     try {
-      return await retained.read(from);
+      return await retained.read(from, READ_BYTES, 'feed');
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       // After a snapshot restore, the log lacks entries that the state retains until later trims are applied.
