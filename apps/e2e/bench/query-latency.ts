@@ -67,7 +67,7 @@ function progress(message: string): void {
   console.error(`query: ${(performance.now() / 1_000).toFixed(0)} s: ${message}`);
 }
 
-async function started(starting: Parameters<typeof required>[0]): Promise<Server> {
+async function started(starting: Parameters<typeof required<Server>>[0]): Promise<Server> {
   const server = await required(starting);
   servers.push(server);
   return server;

@@ -4,7 +4,7 @@ import { IS_FULL, seedList } from '../../../../../tools/services/seeds.mjs';
 import { simulateRaft, type SimulationCounters, type SimulationResult } from './simulate-raft.ts';
 
 /** Together, these seeds exercise every counter below. Choose new seeds if a counter stays at zero. */
-const QUICK_SEEDS = [1, 2, 7, 9];
+const QUICK_SEEDS = [1, 7, 9, 13];
 const isQuick = !IS_FULL && process.env['RAFT_SEEDS'] === undefined;
 const SEEDS = isQuick ? QUICK_SEEDS : seedList('RAFT_SEEDS', { quick: QUICK_SEEDS.length, full: 50 });
 const results: SimulationResult[] = [];
