@@ -7,7 +7,7 @@ import type { Bucket } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
 import { SettledWindows } from '@ringwatch/metrics-store';
 import { SharedCatalogue } from '@ringwatch/partition';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { testServer } from '../../../../../../tools/services/index.mjs';
 import { IS_FULL, seedList } from '../../../../../../tools/services/seeds.mjs';
 import { HOUR, RETENTION } from '../history-model.suite.ts';
@@ -211,6 +211,20 @@ for (const store of ['embedded', 'redis'] as const) {
       const { during, after } = await observeBacklog(store);
       expect(during).toBeGreaterThan(0);
       expect(after).toBe(0);
+    });
+
+    test('one pass gives every converted day its minute rollups', async () => {
+      const group = new ReplicaGroup(1, store === 'redis' && redis.available ? redis.url : undefined);
+      await group.start();
+      onTestFinished(() => group.close());
+      for (let day = 0; day < 3; day++) {
+        await group.write(5);
+        group.now += 24 * HOUR;
+      }
+      await group.maintain();
+      const raw = group.leader.shared.ledBlocks.filter(({ resolution }) => resolution === 'raw');
+      expect(raw.length).toBeGreaterThan(1);
+      expect(raw.filter(({ minutes }) => minutes === undefined)).toEqual([]);
     });
 
     test.each(Object.entries(BUGS[store]))(

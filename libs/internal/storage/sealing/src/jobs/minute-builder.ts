@@ -19,11 +19,13 @@ export class MinuteBuilder {
   async build(roomBytes: () => number = () => Infinity): Promise<void> {
     const { history, isPaused } = this.context;
     let readBytes = 0;
-    for (const block of planMinutes(this.#blocks)) {
-      if (readBytes >= PASS_BYTES || block.bytes * MINUTE_PART > roomBytes()) return;
-      if (isPaused(block.partition) || !history.blocksOf(block.partition).includes(block)) continue;
+    for (const { partition, name, bytes } of planMinutes(this.#blocks)) {
+      if (readBytes >= PASS_BYTES || bytes * MINUTE_PART > roomBytes()) return;
+      // A change of a shared catalogue replaces the objects of all its blocks.
+      const [block] = planMinutes(history.blocksOf(partition).filter((one) => one.name === name));
+      if (block === undefined || isPaused(partition)) continue;
       await this.#build(block);
-      readBytes += block.bytes;
+      readBytes += bytes;
     }
   }
 
