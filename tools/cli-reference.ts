@@ -41,7 +41,9 @@ export async function cliPage(): Promise<string> {
     INTRODUCTION,
     section(['Shared options'], formatSharedOptions(shared, HELP_WIDTH)),
     section(['ringwatch'], helpOf(program)),
-    section(['ringwatch', 'start'], startUsage),
+    ...Array.from(PROCESS_COMMANDS.keys(), (name) =>
+      section(['ringwatch', name], name === 'start' ? startUsage : `Usage: ringwatch ${name} [flags]\n`),
+    ),
     ...helps.map(({ words, text }) => section(words, withoutSharedOptions(text, shared, HELP_WIDTH))),
   ].join('\n');
 }
@@ -53,15 +55,16 @@ function listHelps(command: Command, parents: readonly string[]): Help[] {
   return isOnlyGroup ? children : [{ words, text: withoutPlainUsage(helpOf(command)) }, ...children];
 }
 
-/** Omits the examples, `--help`, and the subcommands and inherited options that other sections have. */
+/** Omits the examples, `--help`, and the subcommands that other sections have. */
 function helpOf(command: Command): string {
-  const settings = { ...command.configureHelp(), helpWidth: HELP_WIDTH, showGlobalOptions: false };
+  const settings = { ...command.configureHelp(), helpWidth: HELP_WIDTH };
   return command
     .configureHelp(settings)
     .helpInformation()
     .replace(/^ {2}-h, --help .*\n/m, '')
     .replace(/\nOptions:\n(?=\n|$)/, '')
     .replace(/\nCommands:\n(?: .*\n)*/, '')
+    .replace('\nGlobal Options:\n', '')
     .replace(/\nExamples:\n[^]*/, '');
 }
 
