@@ -6,8 +6,10 @@ import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { alignedDelayMs, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
+import { trimAllocator } from './trim-allocator.ts';
 
 const SAMPLE_MS = 1_000;
+const TRIM_EVERY_MS = 10_000;
 /** The load, in cores, from which a process is busy. */
 const BUSY_LOAD = 0.5;
 /** The consecutive samples after which a process is busy. A periodic task or a page load is shorter. */
@@ -59,8 +61,13 @@ export function governHeaps(youngBytes = YOUNG_BYTES): () => void {
     isYoungSmall: () => readYoungBytes() < youngBytes,
   };
   const stop = followLoad(systemClock, meters, (mode) => setFlagsFromString(FLAGS[mode]));
+  let stopTrims = systemClock.after(TRIM_EVERY_MS, function trim() {
+    trimAllocator();
+    stopTrims = systemClock.after(alignedDelayMs(systemClock, TRIM_EVERY_MS), trim);
+  });
   return () => {
     observer.disconnect();
+    stopTrims();
     stop();
   };
 }

@@ -2,6 +2,7 @@
 import { executionAsyncResource } from 'node:async_hooks';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { trimAllocator } from './trim-allocator.ts';
 
 /** Above this a full collection takes too long to be worth it. */
 const COLLECTED_HEAP_BYTES_MAX = 128 * 1024 * 1024;
@@ -24,6 +25,7 @@ export function releaseMemory(): void {
   const collect = runInNewContext('globalThis.gc') as ((options: object) => void) | undefined;
   setFlagsFromString('--no-expose-gc');
   collect?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+  trimAllocator();
 }
 
 /**

@@ -6,7 +6,7 @@ const SEGMENT_BYTES_MAX = 64 * 1024 * 1024;
 const FIRST_SEGMENT_BYTES = 2 * 1024 * 1024;
 const SEGMENT_PART = 1 / 8;
 /** Replicas cache their applied entries, so this cache only serves entries in flight and slow followers. */
-const CACHE_BYTES = 16 * 1024 * 1024;
+const CACHE_BYTES = 4 * 1024 * 1024;
 /** After this time a broker responds with its local data and a gap, which leaves the client time to retry. */
 const READ_TIMEOUT_MS = 700;
 /** A broker that is cut off refuses its waiting writes after this time, so their senders can leave it. */

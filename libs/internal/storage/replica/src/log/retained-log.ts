@@ -36,7 +36,7 @@ const READ_BACK_BYTES = 1024 * 1024;
 /** A subscriber usually resumes within this time. */
 export const RECENT_MS = 60_000;
 /** A burst, such as the buffers of a returning fleet, would leave its peak in the allocator for good. */
-const RECENT_BYTES_MAX = 2 * 1024 * 1024;
+const RECENT_BYTES_MAX = 256 * 1024;
 /** After a query of older entries, the unflushed entries stay cached for this long. */
 const QUERIED_MS = 10 * 60_000;
 
