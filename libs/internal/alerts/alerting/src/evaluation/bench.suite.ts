@@ -64,7 +64,8 @@ export class Bench {
 
   isCurrent = (): boolean => this.isConfigured;
 
-  startLeader(): RuleEvaluator {
+  /** @param electionMs the broker is a follower for this long. */
+  startLeader(electionMs = 0): RuleEvaluator {
     const [{ clock }, log] = [this, new ControlReplica(this.group)];
     const query = async (request: RuleQuery) => {
       this.queries.push(request);
@@ -105,7 +106,8 @@ export class Bench {
       limits,
       findBlockedHosts: () => (this.blocked.length > 0 ? (host) => this.blocked.includes(host) : undefined),
     });
-    this.group.elect(log);
+    if (electionMs === 0) this.group.elect(log);
+    else clock.after(electionMs, () => this.group.elect(log));
     void evaluator.run();
     onTestFinished(() => evaluator.stop());
     return (this.evaluator = evaluator);

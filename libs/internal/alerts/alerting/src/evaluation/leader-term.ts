@@ -24,6 +24,8 @@ import { stagesOf } from './stages.ts';
 
 /** How often the alerts and series of removed rules are checked. */
 const RETIRE_EVERY_MS = 1_000;
+/** A failover takes less than this time, even if the previous leader hangs. */
+const FAILOVER_MS = 5_000;
 const HEARTBEAT_DELAY_MS_MAX = 60_000;
 
 export interface EvaluatorOptions extends DispatchOptions {
@@ -114,6 +116,13 @@ export class LeaderTerm {
 
   get isOver(): boolean {
     return this.#end.signal.aborted || this.options.log.leaderTerm !== this.term;
+  }
+
+  /** Schedules the evaluations that a failed predecessor may have missed. A repeated one changes nothing. */
+  resumePredecessor(): void {
+    const nowMs = this.options.clock.nowMs();
+    this.#updateRules();
+    this.#schedule.repeatSince(nowMs - FAILOVER_MS, nowMs);
   }
 
   /** Starts the work that is due. @returns the time until the next evaluation, in milliseconds. */

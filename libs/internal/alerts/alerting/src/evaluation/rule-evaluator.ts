@@ -28,6 +28,7 @@ export class RuleEvaluator {
   readonly counts: EvaluationCounts = { evaluated: 0, failed: 0, missed: 0, alertWritesFailed: 0 };
   readonly #end = new AbortController();
   #term: LeaderTerm | undefined;
+  #hasFollowed = false;
 
   constructor(private readonly options: EvaluatorOptions) {}
 
@@ -85,6 +86,7 @@ export class RuleEvaluator {
     this.#term?.end();
     this.#term = undefined;
     const term = log.leaderTerm;
+    this.#hasFollowed ||= term === undefined;
     if (term === undefined) return;
     try {
       await log.catchUp();
@@ -94,6 +96,7 @@ export class RuleEvaluator {
     if (log.leaderTerm !== term || this.#end.signal.aborted) return;
     this.options.prepareQueries?.();
     this.#term = new LeaderTerm(term, this.options, this.counts);
+    if (this.#hasFollowed) this.#term.resumePredecessor();
     logger.info({ term }, 'this broker evaluates the alerting rules');
   }
 }

@@ -86,6 +86,14 @@ export class RuleSchedule {
     }
   }
 
+  /** Makes the latest evaluation of each rule due, if its time is after `sinceMs`. */
+  repeatSince(sinceMs: number, nowMs: number): void {
+    for (const scheduled of this.#byKey.values()) {
+      const latestMs = latestTimeMs(scheduled.rule.intervalMs, scheduled.shiftMs, nowMs);
+      if (latestMs > sinceMs) scheduled.dueMs = latestMs;
+    }
+  }
+
   /** Yields each task with the earliest time at which one of its rules is due. */
   *dueTimes(nowMs: number): Generator<readonly [task: string, dueMs: number]> {
     for (const [task, sharing] of this.#byTask) {

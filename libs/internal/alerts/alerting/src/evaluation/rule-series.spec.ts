@@ -120,6 +120,20 @@ test('ALERTS follows an alert from pending to firing to resolved', async () => {
   expect(await writtenIn(bench, 20_000)).toEqual([alerts('firing', 'stale')]);
 });
 
+test.each([0, 3, 6, 9, 12].map((seconds) => 1_000 * seconds))(
+  'an election of 3 s skips no evaluation, if it begins %i ms into the interval',
+  async (phaseMs) => {
+    const bench = new Bench([recording('r', { intervalMs: 15_000 })]);
+    await bench.after(30_000 + phaseMs);
+    bench.evaluator.stop();
+    bench.startLeader(3_000);
+    await bench.after(45_000);
+    const times = [...new Set(bench.written.map(({ timeMs }) => timeMs))];
+    const gapsMs = times.slice(1).map((timeMs, i) => timeMs - times[i]!);
+    expect(new Set(gapsMs)).toEqual(new Set([15_000]));
+  },
+);
+
 test('a new leader ends the ALERTS series of the alerts that it inherits', async () => {
   const bench = new Bench([testRule('Hot')]);
   await bench.after();
