@@ -1,6 +1,6 @@
 /**
- * Three brokers under a fleet: their memory, the cost of a restart, and the service beside a slow broker.
- * docs/internals/benchmarks.md has the method.
+ * Three brokers under a fleet: their memory, the cost of a restart, and the service after a failover and
+ * beside a slow broker. docs/internals/benchmarks.md has the method.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,12 @@ import { parseArgs } from 'node:util';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { listRules } from '../src/alerts/alert-history.ts';
 import { clusterAt, memberAt, settled } from '../src/cluster/cluster-state.ts';
-import { addTimedRule, observeService, type FleetService } from '../src/fleet/fleet-service.ts';
+import {
+  addTimedRules,
+  countMissedEvaluations,
+  observeService,
+  type FleetService,
+} from '../src/fleet/fleet-service.ts';
 import { RunningFleet } from '../src/fleet/running-fleet.ts';
 import { SLOW_FAULTS } from '../src/fleet/slow-faults.ts';
 import { anonymousMibOf, cpuSecondsOf } from '../src/process-usage.ts';
@@ -25,12 +30,14 @@ const { values: options, positionals } = parseArgs({
     hosts: { type: 'string', default: '200' },
     minutes: { type: 'string', default: '120' },
     'steady-seconds': { type: 'string', default: '20' },
+    'failover-seconds': { type: 'string', default: '60' },
     'fault-seconds': { type: 'string', default: '45' },
     'serve-seconds': { type: 'string', default: '0' },
   },
 });
 /** Longer than the recovery of a slow broker, and the hold-down of leaders. */
 const RETURN_MS = 180_000;
+const KILL_SPREAD_MS = 5_000;
 /** A head is loaded when it has not grown by this part for some seconds. New reports add less. */
 const LOADED = { growth: 0.02, seconds: 8 };
 
@@ -46,12 +53,13 @@ function printService(subject: string, { writeMs, ruleMs, queryMs, ...rest }: Fl
   print(`${subject}: worst small query`, queryMs / 1_000, 's', rest);
 }
 
-/** Returns the CPU seconds of a broker at the last growth of its head. It needs no signal of one release. */
+/** Returns the CPU seconds of a broker when it became warm, or at the last growth of its head. */
 async function findWarmCpu(broker: ChildApp): Promise<number> {
   let grown = { bytes: 0, atMs: Infinity, cpuSeconds: 0 };
   const isLoaded = async (): Promise<boolean> => {
     const [bytes = 0] = await scrape(broker.http, 'ringwatch_query_head_bytes');
-    if (bytes > grown.bytes * (1 + LOADED.growth))
+    const isWarm = (await fetch(`${broker.http}/readyz?warm=true`)).ok;
+    if (!isWarm || grown.atMs === Infinity || bytes > grown.bytes * (1 + LOADED.growth))
       grown = { bytes, atMs: performance.now(), cpuSeconds: cpuSecondsOf(broker.pid) };
     return performance.now() - grown.atMs > 1_000 * LOADED.seconds;
   };
@@ -59,18 +67,53 @@ async function findWarmCpu(broker: ChildApp): Promise<number> {
   return grown.cpuSeconds;
 }
 
-async function measureSteady(fleet: RunningFleet): Promise<FleetService> {
-  const service = await observeService(fleet, () => delay(1_000 * Number(options['steady-seconds'])));
+async function measureSteady(fleet: RunningFleet, seconds: string): Promise<FleetService> {
+  const service = await observeService(fleet, () => delay(1_000 * Number(seconds)));
   printService('steady', service);
   const mibs = fleet.cluster.brokers.map(({ pid }) => Math.round(anonymousMibOf(pid)));
   print('anonymous memory of a broker', mibs.reduce((sum, mib) => sum + mib) / mibs.length, 'MiB', { mibs });
+  print('anonymous memory of the largest broker', Math.max(...mibs), 'MiB');
   return service;
+}
+
+/** Returns the index of the broker that evaluates the rules. */
+async function findLeader({ cluster: { brokers } }: RunningFleet): Promise<number> {
+  const view = await clusterAt(brokers[0] as ChildApp);
+  return brokers.findIndex((broker) => memberAt(view, broker).id === view.leader);
+}
+
+/** Returns the index of the other broker with the largest head, which its restart must load again. */
+async function findLargestFollower(fleet: RunningFleet): Promise<number> {
+  const leader = await findLeader(fleet);
+  const scraped = fleet.cluster.brokers.map(({ http }) => scrape(http, 'ringwatch_query_head_bytes'));
+  const sizes = (await Promise.all(scraped)).map(([bytes = 0], i) => (i === leader ? -1 : bytes));
+  return sizes.indexOf(Math.max(...sizes));
+}
+
+/** The victim returns after the measurement. Both periods have the same length. */
+async function measureFailover(fleet: RunningFleet): Promise<void> {
+  const { cluster } = fleet;
+  const seconds = options['failover-seconds'];
+  const before = await measureSteady(fleet, seconds);
+  const index = await findLeader(fleet);
+  const startMs = fleet.nowMs();
+  const after = await observeService(fleet, async () => {
+    // The kill falls anywhere between two queries, and between two evaluations.
+    await delay(KILL_SPREAD_MS * Math.random());
+    await cluster.brokers[index]?.kill();
+    await delay(1_000 * Number(seconds));
+  });
+  printService('failover', after);
+  print('worst small query after a failover, over the worst before', after.queryMs / before.queryMs, 'times');
+  print('missed evaluations after a failover', await countMissedEvaluations(fleet, startMs), 'evaluations');
+  await cluster.restart(index);
+  await Promise.all(cluster.brokers.map(findWarmCpu));
 }
 
 async function measureRestart(fleet: RunningFleet): Promise<void> {
   const { cluster } = fleet;
-  const before = await measureSteady(fleet);
-  const index = cluster.brokers.length - 1;
+  const before = await measureSteady(fleet, options['steady-seconds']);
+  const index = await findLargestFollower(fleet);
   await cluster.brokers[index]?.kill();
   const after = await observeService(fleet, async () => {
     const broker = await cluster.restart(index);
@@ -86,9 +129,8 @@ async function measureFault(fleet: RunningFleet, name: string): Promise<void> {
   const { brokers } = fleet.cluster;
   const fault = SLOW_FAULTS[name];
   if (fault === undefined)
-    throw new Error(`unknown part ${name}: expected restart or one of the slow faults`);
-  const view = await clusterAt(brokers[0] as ChildApp);
-  const victim = brokers.find((broker) => memberAt(view, broker).id === view.leader) as ChildApp;
+    throw new Error(`unknown part ${name}: expected steady, restart, failover or one of the slow faults`);
+  const victim = brokers[await findLeader(fleet)] as ChildApp;
   const service = await observeService(fleet, async () => {
     await delay(2_000);
     await fault.inject(victim, fleet.options.folder, () => delay(1_000 * Number(options['fault-seconds'])));
@@ -105,7 +147,7 @@ function awaitLeaders({ cluster }: RunningFleet): Promise<void> {
   return until('the return of the leaders', areBack, { timeoutMs: RETURN_MS });
 }
 
-const parts = positionals.length > 0 ? positionals : ['restart', ...Object.keys(SLOW_FAULTS)];
+const parts = positionals.length > 0 ? positionals : ['restart', 'failover', ...Object.keys(SLOW_FAULTS)];
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fleet-recovery-'));
 try {
   const { checkout, hosts, minutes } = options;
@@ -116,7 +158,7 @@ try {
     minutes: Number(minutes),
   });
   const { brokers } = fleet.cluster;
-  await addTimedRule(fleet);
+  await addTimedRules(fleet);
   await observeService(fleet, async () => {
     await Promise.all(brokers.map(findWarmCpu));
   });
@@ -129,7 +171,10 @@ try {
   );
   for (const part of parts) {
     await awaitLeaders(fleet);
-    await (part === 'restart' ? measureRestart(fleet) : measureFault(fleet, part));
+    if (part === 'steady') await measureSteady(fleet, options['steady-seconds']);
+    else if (part === 'restart') await measureRestart(fleet);
+    else if (part === 'failover') await measureFailover(fleet);
+    else await measureFault(fleet, part);
   }
   console.error(
     `fleet-recovery: the brokers are ${brokers.map(({ pid, http }) => `${pid} ${http}`).join(', ')}`,

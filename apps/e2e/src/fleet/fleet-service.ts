@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { listRules } from '../alerts/alert-history.ts';
 import { configure } from '../chaos/configuration.ts';
+import { send } from '../prometheus/api-client.ts';
 import { until } from '../until.ts';
 import type { RunningFleet } from './running-fleet.ts';
 
@@ -19,18 +20,32 @@ export interface FleetService {
 }
 
 const RULE = 'EverySecond';
+const RECORDING = { record: 'fleet:load1:avg', expression: 'avg(load1)', intervalMs: 5_000 };
 const QUERY_EVERY_MS = 250;
 /** Every so many small queries, a chart of 15 minutes follows. */
 const CHART_EVERY = 8;
 const CHART = 'avg by (mode) (rate(cpu_seconds_total{mode="idle"}[1m]))';
 
-/** Adds the rule that {@link observeService} needs. */
-export async function addTimedRule({ configSync, prometheusUrl }: RunningFleet): Promise<void> {
+/** Adds the rules that {@link observeService} and {@link countMissedEvaluations} need. */
+export async function addTimedRules({ configSync, prometheusUrl }: RunningFleet): Promise<void> {
   const rule = { expression: 'avg(load1) < 0', severity: 'info', intervalMs: 1_000 };
   await configure(configSync, `alert-rules/${RULE}`, rule);
+  await configure(configSync, 'alert-rules/FleetLoad', RECORDING);
   await until('the first evaluation', async () =>
     (await listRules(prometheusUrl)).some(({ name, health }) => name === RULE && health === 'ok'),
   );
+}
+
+/** Counts the samples that a recording rule lacks since `startMs`, on the servers' clock. */
+export async function countMissedEvaluations(fleet: RunningFleet, startMs: number): Promise<number> {
+  const { record, intervalMs } = RECORDING;
+  // The latest evaluation may still be running.
+  const endMs = fleet.nowMs() - intervalMs;
+  const due = Math.ceil((endMs - startMs) / intervalMs);
+  const params = { query: `count_over_time(${record}[${due * intervalMs}ms])`, time: endMs / 1_000 };
+  const { body } = await send(fleet.prometheusUrl, { path: 'query', params });
+  const { result } = body.data as { result: { value: [number, string] }[] };
+  return due - Number(result[0]?.value[1] ?? 0);
 }
 
 export async function observeService(
