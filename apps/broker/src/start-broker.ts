@@ -145,7 +145,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const { member, others, nodeId, before, clearFormerCluster } = membership;
   const identity = { self: member.id, credentials: memberCredentials(certificates, config) };
   const hasAliases = (): boolean => settings.hasAliases(membership.founding);
-  const readPath = new ReadPath({ process: service, ...opened, ...identity, hasAliases, clock });
+  const readPath = new ReadPath({ process: service, ...opened, ...identity, nodeId, hasAliases, clock });
   lifecycle.on('close', 'memory', releaseAfterDeletions(partitions, readPath.thread));
   const backupAges = new BackupAges(() => control.state.backups, clock);
   publishBackups(backupAges, metrics);

@@ -38,7 +38,7 @@ export interface AttemptLimits {
 
 /** The fault reason for a call that was abandoned because the broker had stopped responding. */
 export const BROKER_SILENT = 'broker_silent';
-/** The fault reason of a broker that leaves a query to others, because it is cold or slow. */
+/** The fault reason of a broker that leaves a query to others, because another broker serves them better. */
 const DECLINED = 'declined';
 const TICKS_PER_SILENCE = 6;
 /** A broker that could not serve a call is the last choice for this long. */
@@ -53,7 +53,7 @@ export class BrokerLink {
   #connection: ProbedConnection;
   #avoidedUntilMs = -Infinity;
   /** Set while the broker declines queries, or may return cold. */
-  #scout: { readonly rpc: Rpc<unknown>; dueMs: number } | undefined;
+  #scout: { readonly rpc: Rpc<unknown>; readonly backOffMs: number; dueMs: number } | undefined;
 
   constructor(
     readonly address: string,
@@ -68,8 +68,9 @@ export class BrokerLink {
     return this.clock.monotonicMs() < this.#avoidedUntilMs;
   }
 
-  get isDeclining(): boolean {
-    return this.#scout !== undefined;
+  /** The time after which a declining broker expects to serve queries. 0 if it serves them now. */
+  get backOffMs(): number {
+    return this.#scout?.backOffMs ?? 0;
   }
 
   /** Finds out in the background whether the broker still declines, so that no caller waits for it. */
@@ -111,10 +112,12 @@ export class BrokerLink {
     this.#connection.close();
   }
 
-  #planScout<R>(rpc: Rpc<R>, { retryAfterMs = SCOUT_EVERY_MS }: Fault): void {
+  #planScout<R>(rpc: Rpc<R>, fault: Fault): void {
+    const { retryAfterMs = SCOUT_EVERY_MS } = fault;
+    const backOffMs = isDeclined(fault) ? retryAfterMs : AVOID_MS;
     const request = { ...rpc.scout, mayDecline: true };
     const dueMs = this.clock.monotonicMs() + Math.min(AVOID_MS, retryAfterMs);
-    this.#scout = { rpc: { ...unary(rpc.method, request), scout: request }, dueMs };
+    this.#scout = { rpc: { ...unary(rpc.method, request), scout: request }, backOffMs, dueMs };
   }
 
   #open(): ProbedConnection {

@@ -1,7 +1,7 @@
 /**
  * Load balancing and failover of queries.
  *
- * 1. Brokers are used in round-robin order, except those whose circuit breaker is open.
+ * 1. Brokers of equal rank are used in round-robin order, except those whose circuit breaker is open.
  * 2. An attempt may use all the time that is left until the deadline, so a slow query runs once.
  * 3. A call makes at most three attempts, on different brokers where possible. It retries after a retryable
  *    fault, and after a partial response that another broker may be able to complete. If no attempt is
@@ -16,9 +16,10 @@
  *    the budget and the latency. A broker prefers its own replica, so the call reaches every replica.
  * 8. A broker that is cut off from its peers or its store responds, so its breaker stays closed. It becomes
  *    the last choice for a while instead, or its partial responses would exhaust the retry budget.
- * 9. A cold or slow broker may decline a query while another broker has spare capacity. That is no attempt,
- *    and the broker must serve the query if the others fail. It is then the last choice until it accepts a
- *    trivial query in the background. So is a broker that was down, because it returns cold.
+ * 9. A broker may decline a query while another broker has spare capacity. That is no attempt, and the
+ *    broker must serve the query if the others fail or are overloaded. Until it accepts a trivial query in
+ *    the background, it ranks by the delay that it has named. A broker that was down ranks last among these,
+ *    because it returns cold.
  */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Completeness, Missing } from '@ringwatch/contracts';
@@ -68,6 +69,7 @@ const READ_INDEX_WAIT_MS = 600;
 const BEHIND_RETRY_SHARE = 2 / 3;
 /** A broker with this many calls of the pool in flight has no spare capacity. */
 const OVERLOADED_CALLS = 16;
+const RANK = { decliningMax: 60_000, overloaded: 60_001, avoided: 60_002 };
 const CUT_OFF_CAUSES: ReadonlySet<string | undefined> = new Set(['behind', 'unavailable', 'unreachable']);
 
 export class BrokerPool {
@@ -94,7 +96,7 @@ export class BrokerPool {
     const declined = new Set<BrokerLink>();
     this.#refresh();
     this.#budget.request();
-    if (this.#hasSpare(tried)) for (const link of this.#links) link.scout();
+    if (this.#links.length > 1) for (const link of this.#links) link.scout();
     const attemptsMax = triesAllBrokers ? Math.max(ATTEMPTS_MAX, this.#links.length) : ATTEMPTS_MAX;
     let best: R | Fault | undefined;
     let hasGap = false;
@@ -107,7 +109,8 @@ export class BrokerPool {
       const isLast = attempts + 1 === attemptsMax;
       const hasFallback = (): boolean => !isLast && !hasSideEffects && this.#hasHealthyUntried(tried);
       const limits = attemptLimits({ deadlineMs, signal }, endMs - startMs, hasFallback);
-      const mayDecline = rpc.scout !== undefined && !declined.has(link) && this.#hasSpare(tried);
+      const isLastResort = declined.has(link) || link.backOffMs > 0 || !this.#hasSpare(tried);
+      const mayDecline = rpc.scout !== undefined && !isLastResort;
       const outcome = await link.attempt(mayDecline ? declinable(rpc) : rpc, limits);
       if (mayDecline && isDeclined(outcome)) {
         declined.add(link);
@@ -178,8 +181,8 @@ export class BrokerPool {
   }
 
   #hasSpare(tried: ReadonlySet<BrokerLink>): boolean {
-    const isSpare = ({ breaker, isAvoided, isDeclining, calls }: BrokerLink): boolean =>
-      breaker.state === 'closed' && !isAvoided && !isDeclining && calls < OVERLOADED_CALLS;
+    const isSpare = ({ breaker, isAvoided, calls }: BrokerLink): boolean =>
+      breaker.state === 'closed' && !isAvoided && calls < OVERLOADED_CALLS;
     return this.#links.some((link) => !tried.has(link) && isSpare(link));
   }
 
@@ -210,11 +213,8 @@ export class BrokerPool {
   /** The next broker that its breaker admits. Brokers that this call has not tried come first. */
   #pick(tried: ReadonlySet<BrokerLink>): BrokerLink | undefined {
     const turn = this.#nextIndex++;
-    const avoided = this.#links.filter(
-      (link) => link.isAvoided || (link.isDeclining && this.#hasSpare(tried)),
-    );
-    const preferred = this.#links.filter((link) => !avoided.includes(link));
-    const ordered = [...rotate(preferred, turn), ...rotate(avoided, turn)];
+    const ranked = this.#links.toSorted((a, b) => rankOf(a) - rankOf(b));
+    const ordered = [...Map.groupBy(ranked, rankOf).values()].flatMap((equals) => rotate(equals, turn));
     const untried = ordered.filter((link) => !tried.has(link));
     return (
       untried.find(({ breaker }) => breaker.admit()) ??
@@ -231,6 +231,12 @@ export class BrokerPool {
 
 function declinable<R>(rpc: Rpc<R>): Rpc<R> {
   return { ...rpc, request: { ...rpc.request, mayDecline: true } };
+}
+
+/** The lowest rank is the first choice. */
+function rankOf({ isAvoided, calls, backOffMs }: BrokerLink): number {
+  if (isAvoided) return RANK.avoided;
+  return calls >= OVERLOADED_CALLS ? RANK.overloaded : Math.min(backOffMs, RANK.decliningMax);
 }
 
 function rotate(links: readonly BrokerLink[], turn: number): BrokerLink[] {

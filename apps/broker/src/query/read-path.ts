@@ -1,9 +1,11 @@
 /** Wires the broker's read path: the read port, the feeds of subscriptions and the query thread. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { peerStream } from '@ringwatch/broker-client/internal';
+import { queryRoleOf, type QueryRole } from '@ringwatch/cluster';
 import {
   headLimitOf,
   ServedPartitions,
+  type ControlGroup,
   type CorruptionLog,
   type HistoryMover,
   type MemoryPlan,
@@ -44,6 +46,8 @@ export interface ReadPathOptions {
     'config' | 'logger' | 'lifecycle' | 'metrics' | 'readiness'
   >;
   readonly partitions: ReplicaSet;
+  readonly nodeId: number;
+  readonly control: Pick<ControlGroup, 'state' | 'group'>;
   readonly readIndex: ReadIndex;
   readonly progress: ProgressMonitor;
   readonly routing: Pick<Routing, 'directory' | 'channels'>;
@@ -169,11 +173,17 @@ export class ReadPath {
   }
 }
 
-function openWarmUp({ process, partitions, progress, clock }: ReadPathOptions, thread: QueryThread): WarmUp {
+function openWarmUp(options: ReadPathOptions, thread: QueryThread): WarmUp {
+  const { process, nodeId, control, partitions, progress, clock } = options;
+  const readRole = (): QueryRole | undefined => {
+    const { lead } = control.group;
+    return lead === 0 ? undefined : queryRoleOf(control.state, nodeId, lead);
+  };
   const warmUp = new WarmUp({
     thread,
     listReplaying: () =>
       [...partitions.local.values()].flatMap((one) => (one.hasCaughtUp || one.failed ? [] : [one.leader])),
+    readRole,
     isSlow: () => progress.isSlow,
     clock,
     signal: process.lifecycle.signal,

@@ -20,9 +20,32 @@ beforeAll(async () => {
 });
 afterAll(stopAll);
 
-test('a restarted broker loads its head without a query, and /readyz?warm=true waits for it', async () => {
-  await fleet.cluster.brokers[2]!.kill();
-  const { http } = await fleet.cluster.restart(2);
+async function countHeadSeries(): Promise<number[]> {
+  const scraped = fleet.cluster.brokers.map(({ http }) => scrape(http, 'ringwatch_query_head_series'));
+  return (await Promise.all(scraped)).map(([series = 0]) => series);
+}
+
+test("a gateway's queries give no head to the third broker", async () => {
+  const countHeads = async () => (await countHeadSeries()).filter((series) => series > 0).length;
+  await expect.poll(countHeads, WAIT).toBe(2);
+  for (let i = 0; i < 30; i++) {
+    const response = await fetch(`${fleet.prometheusUrl}/api/v1/query?query=count(load1)&nocache=1`);
+    expect(await response.json()).toHaveProperty('data.result.0.value.1', '5');
+  }
+  const queries = await Promise.all(
+    fleet.cluster.brokers.map(({ http }) => scrape(http, 'ringwatch_query_duration_seconds_count')),
+  );
+  expect(queries.filter(([count = 0]) => count > 0)).toHaveLength(1);
+  expect(await countHeads()).toBe(2);
+});
+
+test('a restarted standby loads its head without a query, and /readyz?warm=true waits for it', async () => {
+  const { brokers } = fleet.cluster;
+  const view = await clusterAt(brokers[0]!);
+  const series = await countHeadSeries();
+  const standby = brokers.findIndex((one, i) => series[i]! > 0 && memberAt(view, one).id !== view.leader);
+  await brokers[standby]!.kill();
+  const { http } = await fleet.cluster.restart(standby);
   const warm = async () => (await fetch(`${http}/readyz?warm=true`)).json();
   await expect.poll(warm, WAIT).toHaveProperty('checks.warm', { state: 'ok' });
   await expect

@@ -17,7 +17,7 @@ export const CHUNK_SAMPLES_MAX = COLUMN_VALUES_MAX;
 export const OPEN_SAMPLES = 32;
 export const NO_CHUNK = -1;
 
-/** An address is the number of a window, counted from the first, times this, plus an offset. */
+/** An address is the number of a window times this, plus an offset. */
 const WINDOW_ADDRESSES = 2 ** 32;
 const CHUNK = { previous: 0, clock: 8, values: 12 } as const;
 const CLOCK = { last: 0, first: 8, count: 16, stamps: 17 } as const;
@@ -31,6 +31,8 @@ const BLOCK_BITS = 16;
 const FIRST_BLOCK_BITS = 9;
 
 interface Window {
+  /** Never reused, because the chunks of later windows keep the addresses of evicted chunks. */
+  readonly number: number;
   /** Each is twice as large as the previous block, up to the largest size. */
   readonly blocks: DataView[];
   /** The bytes that the last block holds. */
@@ -63,13 +65,13 @@ export class ChunkStore {
   bytes = 0;
   /** By number. */
   readonly #windows = new Map<number, Window>();
+  /** By their start. */
+  readonly #windowsByTime = new Map<number, Window>();
+  #nextNumber = 0;
   /** Newest first. The next series usually has the same clocks, in the same order. */
   #found: Found[] = [];
   /** The decoded clocks, by the hash of their last stamp. */
   readonly #clocks = Array.from({ length: CACHED_CLOCKS }, (): Clock | undefined => undefined);
-
-  /** @param startMs the start of a window. No chunk ends before it. */
-  constructor(private readonly startMs: number) {}
 
   /** Stores `count` samples, from the position `from` on. @returns the chunk's address. */
   write(previous: number, { stamps, values }: SampleList, from: number, count: number): number {
@@ -86,7 +88,7 @@ export class ChunkStore {
     writer.view.setUint8(CLOCK.count, count);
     writer.at = CLOCK.stamps;
     writeDeltaColumn(writer, stamps, count, from);
-    clock.address = this.#appendWritten(Math.floor((last - this.startMs) / WINDOW_MS));
+    clock.address = this.#appendWritten(this.#windowAt(last));
     clock.count = count;
     clock.first = stamps[from] as number;
     clock.last = last;
@@ -108,7 +110,7 @@ export class ChunkStore {
     writer.view.setUint32(CHUNK.clock, offsetOf(clock), true);
     writer.at = CHUNK.values;
     writeDeltaColumn(writer, values, count, from, stride);
-    return this.#appendWritten(Math.floor(clock / WINDOW_ADDRESSES));
+    return this.#appendWritten(this.#windowOf(clock) as Window);
   }
 
   /** The last stamp of a chunk, or -Infinity for {@link NO_CHUNK} and for an evicted chunk. */
@@ -221,15 +223,25 @@ export class ChunkStore {
   /** @param timeMs the start of a window. */
   evictBefore(timeMs: number): void {
     this.#found = [];
-    for (const [number, window] of this.#windows) {
-      if (this.startMs + number * WINDOW_MS >= timeMs) continue;
-      this.#windows.delete(number);
+    this.#clocks.fill(undefined);
+    for (const [startMs, window] of this.#windowsByTime) {
+      if (startMs >= timeMs) continue;
+      this.#windowsByTime.delete(startMs);
+      this.#windows.delete(window.number);
       for (const block of window.blocks) this.bytes -= block.byteLength;
     }
   }
 
   #windowOf(address: number): Window | undefined {
     return this.#windows.get(Math.floor(address / WINDOW_ADDRESSES) | 0);
+  }
+
+  #windowAt(stamp: number): Window {
+    return this.#windowsByTime.getOrInsertComputed(Math.floor(stamp / WINDOW_MS) * WINDOW_MS, () => {
+      const window = { number: this.#nextNumber++, blocks: [], used: 0 };
+      this.#windows.set(window.number, window);
+      return window;
+    });
   }
 
   #cachedClock(lastStamp: number): Clock {
@@ -246,9 +258,9 @@ export class ChunkStore {
   }
 
   /** Copies the writer's bytes to a window. @returns their address. */
-  #appendWritten(number: number): number {
-    const window = this.#windowWithRoom(number, writer.at + READ_AHEAD_BYTES);
-    const { blocks, used } = window;
+  #appendWritten(window: Window): number {
+    this.#reserve(window, writer.at + READ_AHEAD_BYTES);
+    const { number, blocks, used } = window;
     const view = blocks.at(-1) as DataView;
     const { view: written, at: size } = writer;
     for (let i = 0; i < size; i += 4) view.setInt32(used + i, written.getInt32(i, true), true);
@@ -256,16 +268,13 @@ export class ChunkStore {
     return number * WINDOW_ADDRESSES + (blocks.length - 1) * 2 ** BLOCK_BITS + used;
   }
 
-  #windowWithRoom(number: number, count: number): Window {
-    const window = this.#windows.get(number) ?? { blocks: [], used: 0 };
+  #reserve(window: Window, count: number): void {
     const { blocks } = window;
-    if (window.used + count <= (blocks.at(-1)?.byteLength ?? 0)) return window;
+    if (window.used + count <= (blocks.at(-1)?.byteLength ?? 0)) return;
     const size = Math.max(count, 1 << Math.min(BLOCK_BITS, FIRST_BLOCK_BITS + blocks.length));
     blocks.push(new DataView(new ArrayBuffer(size)));
     window.used = 0;
     this.bytes += size;
-    this.#windows.set(number, window);
-    return window;
   }
 }
 

@@ -145,6 +145,43 @@ test.each(['loaded', 'appended'])(
   },
 );
 
+test.each(SEEDS)(
+  'a head whose floor rises and falls can load its evicted samples again (seed %i)',
+  (seed) => {
+    const { below, pick } = picker(seed);
+    const { head, origin } = headWithOrigin();
+    const ids = ['a', 'b'].map((name) => head.intern(origin, { name }));
+    const times: number[] = [];
+    const samplesOf = (id: number, fromMs: number, untilMs = Infinity) => {
+      const timestamps = Float64Array.from(times.filter((timeMs) => timeMs >= fromMs && timeMs < untilMs));
+      return { timestamps, values: timestamps.map((timeMs) => (timeMs % 977) + id) };
+    };
+    const windowBefore = (count: number) => (Math.floor(times.at(-1)! / WINDOW_MS) - count) * WINDOW_MS;
+    for (let round = 0; round < 60; round++) {
+      const intervalMs = pick([1_000, 15_000]);
+      for (let i = 1 + below(200); i > 0; i--) {
+        const timeMs = (times.at(-1) ?? START_MS) + intervalMs;
+        times.push(timeMs);
+        head.appendRow(ids, timeMs, Float64Array.of(timeMs % 977, (timeMs % 977) + 1), 0);
+      }
+      head.evictBefore(windowBefore(below(3)));
+      head.lowerFloor(windowBefore(below(6)));
+      if (below(3) > 0) {
+        origin.beginLoad();
+        const untilMs = head.coveredFromMs(origin);
+        head.load(0, samplesOf(0, head.floorMs, untilMs));
+        head.restore(1, samplesOf(1, head.floorMs, untilMs), untilMs - 1, new SampleBuffer());
+        origin.endLoad(head.floorMs, 'samples');
+      }
+      const span = { startMs: head.coveredFromMs(origin), endMs: Infinity };
+      for (const id of ids)
+        expect(head.read(id, span, new SampleBuffer()), `round ${round}`).toEqual(
+          samplesOf(id, span.startMs),
+        );
+    }
+  },
+);
+
 test.each([1, 32, 33, 100])('loads of earlier samples join %i appended samples', (appended) => {
   const { head, origin } = headWithOrigin();
   const id = head.intern(origin, { name: 'a' });

@@ -226,6 +226,14 @@ export class PartitionHead<T extends Origin = Origin> {
     this.#samples?.evictBefore(floorMs);
   }
 
+  /** Makes room for older samples, which must then be loaded. @param floorMs the start of a window. */
+  lowerFloor(floorMs: number): void {
+    const samples = this.#samples;
+    if (samples === undefined || floorMs >= samples.floorMs) return;
+    for (const origin of this.origins) origin.invalidate(samples.floorMs - 1, 'samples');
+    samples.lowerFloor(floorMs);
+  }
+
   /** Keeps only the index from now on. */
   dropSamples(): void {
     for (let id = 0; id < this.index.size; id++)

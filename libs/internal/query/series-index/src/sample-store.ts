@@ -19,7 +19,6 @@ const SERIES_BYTES = 28;
 
 /** The clocks of consecutive chunks, from the position `first` of their timestamps on. */
 interface WrittenClocks {
-  readonly floorMs: number;
   readonly first: number;
   readonly clocks: readonly number[];
 }
@@ -30,7 +29,7 @@ const readList = new ReadList();
 const sealed = new SampleList();
 
 export class SampleStore {
-  readonly #chunks: ChunkStore;
+  readonly #chunks = new ChunkStore();
   readonly #slots = new SlotStore();
   /** By series id. A block has at least one row. */
   readonly #blocks: (RowBlock | undefined)[] = [];
@@ -39,7 +38,7 @@ export class SampleStore {
   /** The time of the last sample in the chunks and the slot. */
   #lastsMs = new Float64Array(0);
   #blockBytes = 0;
-  readonly #writtenClocks = new WeakMap<Float64Array, WrittenClocks>();
+  #writtenClocks = new WeakMap<Float64Array, WrittenClocks>();
 
   /**
    * @param floorMs the start of a window. Older samples are not kept.
@@ -48,9 +47,7 @@ export class SampleStore {
   constructor(
     public floorMs: number,
     private readonly onRow: (id: number, timeMs: number) => void,
-  ) {
-    this.#chunks = new ChunkStore(floorMs);
-  }
+  ) {}
 
   get bytes(): number {
     return this.#chunks.bytes + this.#slots.bytes + this.#blockBytes + this.#columns.length * SERIES_BYTES;
@@ -156,12 +153,19 @@ export class SampleStore {
   evictBefore(floorMs: number): void {
     if (floorMs <= this.floorMs) return;
     this.floorMs = floorMs;
+    this.#writtenClocks = new WeakMap();
     this.#chunks.evictBefore(floorMs);
     for (let id = 0; id < this.#blocks.length; id++) {
       if (this.lastMsOf(id) >= floorMs) continue;
       this.#closeBlockOf(id);
       this.#slots.release(id);
     }
+  }
+
+  /** @param floorMs the start of a window. */
+  lowerFloor(floorMs: number): void {
+    this.floorMs = floorMs;
+    this.#writtenClocks = new WeakMap();
   }
 
   #push(id: number, stamp: number, value: number): void {
@@ -236,7 +240,7 @@ export class SampleStore {
   /** The series of a loaded host share their array of timestamps, which is then compared only once. */
   #writeClocks(timestamps: Float64Array): WrittenClocks {
     const known = this.#writtenClocks.get(timestamps);
-    if (known?.floorMs === this.floorMs) return known;
+    if (known !== undefined) return known;
     const { floorMs } = this;
     const found = timestamps.findIndex((timeMs) => timeMs >= floorMs);
     const first = found < 0 ? timestamps.length : found;
@@ -245,7 +249,7 @@ export class SampleStore {
       clocks.push(
         this.#chunks.writeClock(timestamps, from, Math.min(CHUNK_SAMPLES_MAX, timestamps.length - from)),
       );
-    const written = { floorMs, first, clocks };
+    const written = { first, clocks };
     if (clocks.length > 1) this.#writtenClocks.set(timestamps, written);
     return written;
   }

@@ -49,6 +49,7 @@ export { FULL_COPY_MEMBERS_MAX, type CopyTable } from './copy-table.ts';
 export { BROKERS_MAX } from './member-refusals.ts';
 export { SILENCES_MAX, tooManySilences, type Silence } from './silence-table.ts';
 export { ID_PREFIX_CHARS, isReplaced, memberNameOf } from './member-names.ts';
+export { queryRoleOf, type QueryRole } from './query-role.ts';
 export { rulePeersOf } from './rule-peers.ts';
 export {
   BALANCE_THRESHOLDS,

@@ -304,8 +304,8 @@ export interface QueryRequest {
     | boolean
     | undefined;
   /**
-   * True if the caller can query another broker instead. A broker that is slow, or still loads its head, then
-   * fails with UNAVAILABLE and the reason "declined".
+   * True if the caller can query another broker instead. A broker that is slow, still loads its head or leaves
+   * queries to another broker then fails with UNAVAILABLE and the reason "declined".
    */
   readonly mayDecline?:
     | boolean

@@ -97,11 +97,14 @@ export class QueryServer {
   #receive(message: ToQueryThread): void {
     switch (message.type) {
       case 'run':
+        this.head?.lengthen();
         return void this.#run(message);
       case 'feed':
         return this.#feed(this.head as Head, message.batch);
       case 'await-head':
         return void this.head?.loaded().then(() => this.port.postMessage({ type: 'head-loaded' }));
+      case 'shorten-head':
+        return this.head?.shorten();
       case 'head-limit':
         return this.head?.setLimit(message.bytes);
       case 'cancel':

@@ -95,6 +95,7 @@ interface RunningThread {
   /** By query. The cost of a cancelled query arrives after its caller has left. */
   readonly costs: Map<number, (cost: QueryCost | undefined) => void>;
   readonly onLoaded: (() => void)[];
+  isHeadShort: boolean;
 }
 
 export class QueryThread {
@@ -103,6 +104,7 @@ export class QueryThread {
   headUsage: HeadUsage = NO_HEAD;
   #thread: RunningThread | undefined;
   #queries = 0;
+  #lastQueryMs = -Infinity;
   #isClosed = false;
 
   constructor(private readonly options: QueryThreadOptions) {}
@@ -129,7 +131,9 @@ export class QueryThread {
       throw new Fault('unavailable', detail, { reason: 'too_many_queries', retryAfterMs: 1_000 });
     }
     const startMs = clock.monotonicMs();
+    this.#lastQueryMs = startMs;
     const thread = (this.#thread ??= this.#start());
+    thread.isHeadShort = false;
     const query = ++this.#queries;
     const onAbort = (): void => this.#cancel(thread, query, cancelled());
     const stopTimer = clock.after(limits.timeoutMs, () =>
@@ -176,21 +180,47 @@ export class QueryThread {
     this.#thread.feed?.start();
   }
 
-  /** Starts the head, and resolves when it has its stored samples, or when its thread has ended. */
-  loadHead(): Promise<void> {
+  /**
+   * Starts the head, and resolves when it has its stored samples, or when its thread has ended.
+   * @param shortAfterMs see {@link shortenIfIdle}.
+   */
+  loadHead(shortAfterMs?: number): Promise<void> {
     const { headSources, headBytes = 0 } = this.options;
     if (this.#isClosed || headSources === undefined || headBytes === 0) return Promise.resolve();
+    this.#thread ??= this.#start();
+    if (shortAfterMs !== undefined) this.shortenIfIdle(shortAfterMs);
     this.prepare();
-    const { feed, worker, onLoaded } = this.#thread as RunningThread;
+    const { feed, worker, onLoaded } = this.#thread;
     feed?.followAll();
     feed?.flush();
     worker.postMessage({ type: 'await-head' });
     return new Promise((resolve) => void onLoaded.push(resolve));
   }
 
+  /**
+   * Ends the thread, which frees its head and caches, if no query has started for `idleMs`.
+   * @returns whether no thread is left.
+   */
+  stopIfIdle(idleMs: number): boolean {
+    if (this.#isIdle(idleMs) && this.#thread !== undefined) void this.#end(this.#thread, stopping());
+    return this.#thread === undefined;
+  }
+
+  /** Lets the head keep only its last minutes until the next query, if none has started for `idleMs`. */
+  shortenIfIdle(idleMs: number): void {
+    const thread = this.#thread;
+    if (thread === undefined || thread.isHeadShort || !this.#isIdle(idleMs)) return;
+    thread.isHeadShort = true;
+    thread.worker.postMessage({ type: 'shorten-head' });
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#thread !== undefined) await this.#end(this.#thread, stopping());
+  }
+
+  #isIdle(idleMs: number): boolean {
+    return this.active === 0 && this.options.clock.monotonicMs() - this.#lastQueryMs >= idleMs;
   }
 
   #start(): RunningThread {
@@ -228,6 +258,7 @@ export class QueryThread {
       cancelled: new Map(),
       costs: new Map(),
       onLoaded: [],
+      isHeadShort: false,
     };
     worker.on('message', (message) => this.#receive(thread, message));
     for (const event of ['error', 'exit'] as const)

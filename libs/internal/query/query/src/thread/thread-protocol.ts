@@ -46,7 +46,7 @@ export type ToQueryThread =
       readonly remotePartitions?: readonly number[] | undefined;
     }
   | { readonly type: 'feed'; readonly batch: FeedBatch }
-  | { readonly type: 'await-head' }
+  | { readonly type: 'await-head' | 'shorten-head' }
   | { readonly type: 'head-limit'; readonly bytes: number }
   | { readonly type: 'cancel'; readonly query: number }
   /** The reply that is `done` closes the read, and may have its last batch. Each message wakes a thread. */

@@ -1,7 +1,7 @@
 /**
  * The main thread's side of the head: it follows the replicas that this broker serves, and runs barriers.
  *
- * 1. The feed starts with the broker, or else with the first PromQL query.
+ * 1. The feed starts when the broker's role needs a head, or else with the first query.
  * 2. The feed never delays a write. If the query thread falls behind, the heads are dropped and rebuilt.
  * 3. A head is replaced when its replica, routes, retention or store changes, and when series are deleted
  *    or blocks are adopted.
@@ -129,6 +129,8 @@ export class HeadFeed {
           this.#detach(partition);
         attachment.stores = stores;
       }
+      // A standby gets no query that would replace a head.
+      this.followAll();
       this.#writer.heartbeat();
       this.#scheduleTick();
     });

@@ -89,6 +89,14 @@ const BUGS: Record<string, () => unknown> = {
   'nothing expires': () => vi.spyOn(HostOrigin.prototype, 'expiredUntilMs').mockReturnValue(-Infinity),
   'evicted samples count as present': () =>
     vi.spyOn(PartitionHead.prototype, 'coveredFromMs').mockImplementation((origin) => origin.completeFromMs),
+  'a lengthened head counts as complete': () => {
+    const lowerFloor = Reflect.get(PartitionHead.prototype, 'lowerFloor');
+    vi.spyOn(PartitionHead.prototype, 'lowerFloor').mockImplementation(function (this: PartitionHead, ms) {
+      const origins = this.origins.splice(0);
+      lowerFloor.call(this, ms);
+      this.origins.push(...origins);
+    });
+  },
   'the index forgets series that are older than the head': () =>
     vi.spyOn(PartitionHead.prototype, 'observeEarlier').mockReturnValue(),
   'a restarted head counts as complete': () =>

@@ -93,7 +93,7 @@ export class HeadModel {
         await bench.advance(75);
         await this.#scrape(1);
       },
-      wait: () => bench.advance(this.#pick([3, 75, 320])),
+      wait: () => this.#wait(this.#pick([3, 75, 320])),
       relabel: () => {
         this.#roles.set(hostId, `r${this.#below(3)}`);
         return this.#submitReports([this.#report(hostId, bench.now)]);
@@ -108,6 +108,12 @@ export class HeadModel {
     const name = this.#pick(Object.keys(changes));
     await changes[name]?.();
     return name;
+  }
+
+  /** A longer pause shortens the head, as on a standby, and the next query lengthens it. */
+  async #wait(seconds: number): Promise<void> {
+    if (seconds > 60) this.#thread.shortenIfIdle(0);
+    await this.#bench.advance(seconds);
   }
 
   /** Restarts the thread, changes the retention, or moves a partition away or back. */

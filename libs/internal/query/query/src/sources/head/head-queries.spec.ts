@@ -158,6 +158,36 @@ test('a failure of the feed replaces the query thread, and the write succeeds', 
   expect(thread.servers).toHaveLength(2);
 });
 
+test('a short head serves recent queries, and loads older samples after their first scan', async () => {
+  const { thread, values, scans, write } = open();
+  await write(pods(1), 3_600);
+  await write(pods(1));
+  await thread.loadHead(0);
+  const head = thread.servers[0]!.head!;
+  expect(head.usage.seconds).toBeLessThanOrEqual(1_800);
+  const loads = scans().length;
+  expect(await values('m')).toEqual([1]);
+  expect(scans()).toHaveLength(loads);
+  expect(await values('count_over_time(m[90m])')).toEqual([2]);
+  await head.loader.idle();
+  const afterLoad = scans().length;
+  expect(afterLoad).toBeGreaterThan(loads);
+  expect(await values('count_over_time(m[100m])')).toEqual([2]);
+  expect(scans()).toHaveLength(afterLoad);
+});
+
+test('an idle thread stops, and the next query has the samples that arrived meanwhile', async () => {
+  const { bench, thread, values, warmUp, write } = open();
+  await write(pods(1));
+  await warmUp();
+  expect(thread.stopIfIdle(10_000)).toBe(false);
+  await bench.advance(10);
+  expect(thread.stopIfIdle(10_000)).toBe(true);
+  await write(pods(2));
+  expect(await values('m')).toEqual([1, 2]);
+  expect(thread.servers).toHaveLength(2);
+});
+
 test('a query whose samples are evicted while it runs starts again with scans', async () => {
   const { thread, values, warmUp, scans, write } = open();
   await write(pods(3));

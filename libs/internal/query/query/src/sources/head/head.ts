@@ -16,6 +16,8 @@ import { Selections } from './selections.ts';
 
 /** The time that the head keeps if memory allows, and the time that it keeps before it drops a partition. */
 const KEPT_MS = { max: 2 * 3_600_000 + WINDOW_MS, min: WINDOW_MS };
+/** The time that a head keeps without queries. It covers the built-in rules and the default pages. */
+const STANDBY_MS = 2 * WINDOW_MS;
 /** The part of the limit that cached selections may use. */
 const SELECTIONS_PART = 1 / 8;
 /** The part of the limit that cached pages may use, while the heads leave it spare. */
@@ -64,6 +66,7 @@ export class Head {
   /** The heads that the feed is about to detach. */
   readonly #retired = new WeakSet<HostedHead>();
   #floorMs = -Infinity;
+  #isShort = false;
   #nowMs = 0;
   #maintainedMs = 0;
   #evictedMs = 0;
@@ -107,6 +110,19 @@ export class Head {
     this.#bytesMax = bytes - this.options.bytesMax * SELECTIONS_PART;
   }
 
+  /** Keeps only the last minutes, from the next batch until {@link lengthen}. No query may be running. */
+  shorten(): void {
+    this.#isShort = true;
+  }
+
+  /** Call it before each query. The older samples are loaded once a query has had to scan them. */
+  lengthen(): void {
+    if (!this.#isShort) return;
+    this.#isShort = false;
+    this.#floorMs = Math.min(this.#floorMs, this.#wantedFloorMs);
+    for (const head of this.#heads) head.lowerFloor(this.#floorMs);
+  }
+
   /** Undefined while queries must scan the partition. */
   of(partition: number): HostedHead | undefined {
     const head = this.#reader.heads.get(partition);
@@ -123,10 +139,7 @@ export class Head {
   apply(batch: FeedBatch): void {
     this.#nowMs = batch.nowMs;
     if (this.#floorMs > this.#nowMs) this.#restartAfterClockStep();
-    const keptFromMs = Math.floor((this.#nowMs - KEPT_MS.max) / WINDOW_MS) * WINDOW_MS;
-    const sealedUntilMs =
-      this.options.hasBlocks === true ? settledUntilMs(this.#nowMs - WINDOW_MS) : Infinity;
-    this.#raiseFloor(Math.min(keptFromMs, sealedUntilMs));
+    this.#raiseFloor(this.#wantedFloorMs);
     this.#reader.apply(batch, this.#floorMs);
     if (Math.abs(this.#nowMs - this.#maintainedMs) >= MAINTAIN_EVERY_MS) this.#maintain();
     this.#enforceLimit();
@@ -136,6 +149,13 @@ export class Head {
 
   get #heads(): HostedHead[] {
     return [...this.#reader.heads.values()].filter((head) => !this.#retired.has(head));
+  }
+
+  get #wantedFloorMs(): number {
+    const keptMs = this.#isShort ? STANDBY_MS : KEPT_MS.max;
+    const keptFromMs = Math.floor((this.#nowMs - keptMs) / WINDOW_MS) * WINDOW_MS;
+    if (this.#isShort || this.options.hasBlocks !== true) return keptFromMs;
+    return Math.min(keptFromMs, settledUntilMs(this.#nowMs - WINDOW_MS));
   }
 
   get #bytes(): number {
