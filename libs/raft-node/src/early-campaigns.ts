@@ -1,6 +1,7 @@
 /**
- * Starts elections before the election timeout, when a connection shows that a leader has exited or that a
- * peer has returned. Campaigns begin with a pre-vote, so a needless one disturbs no leader.
+ * Starts elections before the randomized timeout: when a leader has exited or was silent for the shortest
+ * timeout, and when a peer has returned. A leader that stalls again and again would otherwise keep the groups
+ * with the longest timeouts. Campaigns begin with a pre-vote, so a needless one disturbs no leader.
  *
  * Tested by lost-leader.spec.ts.
  */
@@ -25,10 +26,10 @@ export class EarlyCampaigns {
 
   /**
    * The voters take turns, in an order that differs per group, to avoid a split vote. They repeat
-   * their campaigns for an election timeout: a voter that has not seen the reset yet ignores a request, and a
+   * their campaigns for an election timeout: a voter that has not seen the loss yet ignores a request, and a
    * voter with a shorter log cannot win.
    */
-  afterReset(group: RaftGroup, lost: NodeId): void {
+  afterLoss(group: RaftGroup, lost: NodeId): void {
     const { nodeId, timing, random } = this.context;
     const staying = group
       .status()
@@ -46,14 +47,14 @@ export class EarlyCampaigns {
         if (group.term === term || group.term === group.refusedTerm) group.campaign();
         if (leftMs > repeatMs) campaignIn(repeatMs, leftMs - repeatMs);
       });
-    // The first candidate also waits briefly, so that the others see the reset before its request.
+    // The first candidate also waits briefly, so that the others see the loss before its request.
     campaignIn(
       turn * tickMs * heartbeatTicks + randomBelow(random, Math.ceil(tickMs)),
       tickMs * electionTicks,
     );
   }
 
-  /** The delay is longer than after a reset, because members return one by one. */
+  /** The delay is longer than after a loss, because members return one by one. */
   afterReturn(group: RaftGroup): void {
     if (group.lead !== NONE || this.#scheduled.has(group)) return;
     const { timing, random } = this.context;

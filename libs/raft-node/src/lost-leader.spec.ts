@@ -71,6 +71,17 @@ test('when a node exits, all of its groups elect new leaders before an election 
   expect(led).toEqual([GROUPS / 2, GROUPS / 2]);
 });
 
+test('when a node falls silent, all its groups elect leaders just after the shortest timeout', async () => {
+  const { hub, nodes, pass } = cluster();
+  const [first, ...others] = nodes as [MultiRaft, ...MultiRaft[]];
+  for (const group of first.groups()) group.campaign();
+  await pass(500);
+  for (const { nodeId } of others) hub.cut(1, nodeId);
+  await pass(1_400);
+  const led = others.flatMap((node) => [...node.groups()].filter(({ isLeader }) => isLeader));
+  expect(led).toHaveLength(GROUPS);
+});
+
 const SKEWS_MS = [0, 30, 70, 90, 100, 110, 130, 200];
 
 test.each(SKEWS_MS.flatMap((skewMs) => ['equal', 'shorter', 'longer'].map((log) => ({ skewMs, log }))))(
@@ -149,14 +160,15 @@ test('a learner that is cut off knows no leader until it hears from the leader a
   expect(leaders()).toEqual([1]);
 });
 
-test('a sole member rests, and ticks normally again when it gets a peer', async () => {
+test('a sole member rests, and wakes for heartbeats when it gets a peer', async () => {
   const { nodes, pass, rests } = cluster(confStateOf([1]));
   const [first] = nodes as [MultiRaft];
   for (const group of first.groups()) group.campaign();
-  await pass(500);
+  await pass(1_500);
   rests.length = 0;
   await pass(5_000);
-  expect(rests).toEqual([1_000, 1_000, 1_000, 1_000, 1_000]);
+  expect(rests).toHaveLength(5);
+  expect(Math.min(...rests)).toBeGreaterThan(900);
 
   const group = first.group(1)!;
   const proposal = group.propose(Uint8Array.of(1));
@@ -164,8 +176,5 @@ test('a sole member rests, and ticks normally again when it gets a peer', async 
   expect(await proposal).toMatchObject({ index: group.lastIndex });
   void group.changeMembers({ kind: 'v1', type: 'ConfChangeAddLearnerNode', nodeId: 2, context: NO_DATA });
   await pass(50);
-  expect(rests.at(-1)).toBe(0);
-  rests.length = 0;
-  await pass(1_000);
-  expect(rests).toEqual(Array.from({ length: 10 }, () => 0));
+  expect(rests.at(-1)).toBeLessThanOrEqual(250);
 });

@@ -9,12 +9,12 @@
  * 3. Ticks missed during a pause are not made up for, because the process was not listening then.
  * 4. A failed sync is fatal: nothing is acknowledged any more, and the process should exit.
  * 5. While its disk is full, a node transfers its leaderships and continues as a follower. It logs this once.
- * 6. A node rests while it is the only member of all its groups and has no work. It then ticks once per
- *    REST_MS, and resumes its normal rate after the first turn that leaves work.
+ * 6. A node without work rests: one timer covers the ticks before the next heartbeat, and never the tick at
+ *    which a leader could time out. A turn that changes these limits shortens the rest.
  * 7. A turn starts no further group after TURN_MS_MAX, so that peers are served while a log is replayed. The
  *    remaining groups go first in the next turn.
  *
- * Tested by hand-over.spec.ts, lost-leader.spec.ts, group/full-disk.spec.ts and the simulation in
+ * Tested by hand-over.spec.ts, lost-leader.spec.ts, group/full-disk.spec.ts and the simulations in
  * libs/internal/testing/src/raft-simulation.
  */
 import { Fault, silentLogger, type Clock, type Logger, type Random } from '@ringwatch/kernel';
@@ -28,6 +28,7 @@ import type { GroupId, GroupMessage, PeerTransport, SnapshotSink } from './peers
 import { RaftGroup } from './group/raft-group.ts';
 import type { SnapshotFiles } from './group/snapshot-files.ts';
 import { resumeFromTombstone, storedGroups, writeTombstone, type StoredGroups } from './group/tombstone.ts';
+import { TickTimer } from './tick-timer.ts';
 import { quietTicksOf, timingOf, type Timing, type TimingOptions } from './timing.ts';
 import type { Wal } from './wal/wal.ts';
 
@@ -44,10 +45,7 @@ export interface MultiRaftOptions extends TimingOptions {
   readonly logger?: Logger;
   /** Called once if the log fails permanently. The process should then exit. */
   readonly onBroken: (fault: Fault) => void;
-  /**
-   * Called once per heartbeat interval, and when a rest begins or ends. `restMs` is the length of the rest,
-   * during which no other node can be elected, or else 0.
-   */
+  /** Called after each turn with the time until the next tick, and before each sync with 0. */
   readonly onPulse?: (restMs: number) => void;
 }
 
@@ -58,7 +56,6 @@ export interface MultiRaftOptions extends TimingOptions {
 const DISK_FULL_PAUSE_TIMEOUTS = 10;
 const FIRST_TERM = 1;
 const SOON_MS = 1;
-const REST_MS = 1_000;
 const TURN_MS_MAX = 50;
 
 export class MultiRaft implements GroupContext {
@@ -70,6 +67,7 @@ export class MultiRaft implements GroupContext {
   readonly #groups = new Map<GroupId, RaftGroup>();
   readonly #awake = new Set<TurnTaker>();
   readonly #campaigns: EarlyCampaigns;
+  readonly #timer: TickTimer;
   /** Callbacks queued by `soon`. */
   #soon: (() => void)[] = [];
   /** Callbacks that wait for the next sync. */
@@ -87,11 +85,8 @@ export class MultiRaft implements GroupContext {
   #scheduled = false;
   #tickDue = false;
   #ticksSinceBeat = 0;
-  #ticksSincePulse = 0;
-  #isResting = false;
   /** True if the last tick found log space to free, which continues on the next tick. */
   #isReclaiming = false;
-  #stopTicks: () => void = () => undefined;
   #broken: Fault | undefined;
   #closed = false;
 
@@ -103,6 +98,7 @@ export class MultiRaft implements GroupContext {
     this.timing = timingOf(options, options.random);
     const isRunning = (): boolean => !this.#closed && this.#broken === undefined;
     this.#campaigns = new EarlyCampaigns({ ...options, timing: this.timing, isRunning });
+    this.#timer = new TickTimer(options.clock, this.timing.tickMs, () => this.#timerExpired());
     options.transport.start({
       onMessages: (_from, messages) => this.#receive(messages),
       onUnreachable: (peer, reset) => this.#unreachable(peer, reset),
@@ -112,7 +108,7 @@ export class MultiRaft implements GroupContext {
     // A crash during a removal leaves snapshot files behind.
     const { logs, retired } = this.stored;
     for (const id of retired) if (!logs.includes(id)) options.snapshots.remove(id, () => true);
-    this.#armTick(this.timing.tickMs);
+    this.#timer.start(1);
   }
 
   get stored(): StoredGroups {
@@ -189,7 +185,7 @@ export class MultiRaft implements GroupContext {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    this.#stopTicks();
+    this.#timer.stop();
     for (const id of this.#groups.keys()) this.stop(id);
     this.#failRemovals(closedFault());
     await this.transport.close();
@@ -229,15 +225,16 @@ export class MultiRaft implements GroupContext {
   #turn(): void {
     this.#scheduled = false;
     if (this.#closed || this.#broken !== undefined) return;
-    const hasTicked = this.#tickDue;
-    if (hasTicked) this.#tick();
+    if (this.#tickDue) this.#tick();
+    else this.#tickGroups(this.#timer.takePassed());
     const groups = this.#turnGroups();
-    if (this.#ticksSinceBeat >= quietTicksOf(this.timing)) this.#beat();
+    if (this.#ticksSinceBeat + this.#timer.ticksLeft > quietTicksOf(this.timing)) this.#beat();
     this.transport.flush();
     this.#makeDurable(groups);
     for (const group of groups) if (group.hasWork) this.wake(group);
     this.#options.wal.prepare();
-    if (hasTicked || this.#isResting) this.#updateRest(hasTicked);
+    this.#limitRest();
+    this.#options.onPulse?.(this.#timer.msLeft);
   }
 
   /** Invariant 7. Returns the groups that had their turn. */
@@ -257,21 +254,17 @@ export class MultiRaft implements GroupContext {
   }
 
   /** Invariant 6. */
-  #updateRest(hasTicked: boolean): void {
-    if (this.#broken !== undefined) return;
-    const canRest = this.#canRest();
-    if (canRest === this.#isResting && !(canRest && hasTicked)) return;
-    this.#isResting = canRest;
-    this.#stopTicks();
-    this.#armTick(canRest ? REST_MS : this.timing.tickMs);
-    this.#options.onPulse?.(canRest ? REST_MS : 0);
+  #limitRest(): void {
+    if (this.#timer.ticksLeft === 1 || this.#broken !== undefined) return;
+    const ticksMax = this.#restTicksMax();
+    if (ticksMax < this.#timer.ticksLeft) this.#timer.start(ticksMax);
   }
 
-  #canRest(): boolean {
-    if (this.#groups.size === 0 || this.#flushing || this.isDiskFull || this.#unsyncedSinceMs !== undefined)
-      return false;
-    for (const group of this.#groups.values()) if (!group.canRest) return false;
-    return !this.#isReclaiming;
+  #restTicksMax(): number {
+    if (this.#groups.size === 0 || this.#isStuckFull || this.isDiskFull || this.#isReclaiming) return 1;
+    let ticks = Infinity;
+    for (const group of this.#groups.values()) ticks = Math.min(ticks, group.restTicksMax);
+    return ticks;
   }
 
   /** Flushes all groups with one write and one sync, if needed, and then runs the waiting callbacks. */
@@ -287,6 +280,7 @@ export class MultiRaft implements GroupContext {
     }
     this.#flushing = true;
     this.#unsyncedSinceMs ??= clock.monotonicMs();
+    this.#options.onPulse?.(0);
     wal.flush((fault) => {
       this.#flushing = false;
       if (this.#closed) return;
@@ -294,6 +288,7 @@ export class MultiRaft implements GroupContext {
         // The changes are still staged, and the next tick retries the flush.
         this.#isStuckFull = true;
         this.#waiting = [...waiting, ...this.#waiting];
+        this.#limitRest();
         return;
       }
       if (fault !== undefined) {
@@ -321,7 +316,7 @@ export class MultiRaft implements GroupContext {
   #break(fault: Fault): void {
     if (this.#broken !== undefined) return;
     this.#broken = fault;
-    this.#stopTicks();
+    this.#timer.stop();
     for (const group of this.#groups.values()) group.fail(fault);
     this.#failRemovals(fault);
     this.#options.onBroken(fault);
@@ -333,6 +328,7 @@ export class MultiRaft implements GroupContext {
   }
 
   #receive(messages: readonly GroupMessage[]): void {
+    this.#tickGroups(this.#timer.takePassed());
     for (const { group: id, message } of messages) this.#groups.get(id)?.step(message);
   }
 
@@ -343,7 +339,7 @@ export class MultiRaft implements GroupContext {
   #unreachable(peer: NodeId, reset: boolean): void {
     for (const group of this.#groups.values()) {
       group.reportUnreachable(peer);
-      if (reset && group.leaderReset(peer)) this.#campaigns.afterReset(group, peer);
+      if (reset && group.leaderReset(peer)) this.#campaigns.afterLoss(group, peer);
     }
   }
 
@@ -351,33 +347,32 @@ export class MultiRaft implements GroupContext {
     for (const group of this.#groups.values()) this.#campaigns.afterReturn(group);
   }
 
-  #armTick(delayMs: number): void {
-    const { clock, defer } = this.#options;
-    this.#stopTicks = clock.after(delayMs, () => {
-      if (this.#closed || this.#broken !== undefined) return;
-      defer(() => {
-        this.#tickDue = true;
-        this.#schedule();
-      });
-      this.#armTick(this.timing.tickMs);
-      if (!this.#isResting) this.#pulseIfDue();
+  #timerExpired(): void {
+    if (this.#closed || this.#broken !== undefined) return;
+    this.#options.defer(() => {
+      this.#tickDue = true;
+      this.#schedule();
     });
-  }
-
-  #pulseIfDue(): void {
-    this.#ticksSincePulse++;
-    if (this.#ticksSincePulse < this.timing.heartbeatTicks) return;
-    this.#ticksSincePulse = 0;
-    this.#options.onPulse?.(0);
+    // Requests do not end a rest, because nearly all of them complete without a tick.
+    const isWaiting = this.#groups.values().some((group) => group.isWaiting);
+    this.#timer.start(isWaiting ? 1 : this.#restTicksMax());
   }
 
   #tick(): void {
     this.#tickDue = false;
-    this.#ticksSinceBeat++;
     this.#options.wal.reclaim();
     this.#isReclaiming = this.#options.wal.needsFlush;
-    for (const group of this.#groups.values()) group.tick();
+    this.#tickGroups(this.#timer.takePassed() + 1);
     this.#checkDiskSpace();
+  }
+
+  #tickGroups(count: number): void {
+    if (count === 0) return;
+    this.#ticksSinceBeat += count;
+    for (const group of this.#groups.values()) {
+      const lost = group.tick(count);
+      if (lost !== NONE) this.#campaigns.afterLoss(group, lost);
+    }
   }
 
   #beat(): void {

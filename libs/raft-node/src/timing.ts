@@ -36,10 +36,10 @@ const HEARTBEAT_TICKS = 2;
 
 /**
  * The ticks between the heartbeats of quiet groups, which share one packet per peer. A follower still gets
- * five of them per election timeout. With a short timeout they are not delayed at all.
+ * four of them per election timeout. With a short timeout they are not delayed at all.
  */
 export function quietTicksOf({ electionTicks, heartbeatTicks }: Timing): number {
-  return electionTicks >= 10 * heartbeatTicks ? 2 * heartbeatTicks : 1;
+  return electionTicks >= 10 * heartbeatTicks ? Math.floor(electionTicks / 4) : 1;
 }
 
 /** Fills in the defaults. */

@@ -110,10 +110,21 @@ export class RawNode {
     return this.#raft.isLeader();
   }
 
-  /** True if the known leader was silent for the longest election timeout. A voter campaigns before that. */
-  get isLeaderSilent(): boolean {
+  /** The ticks until the shortest election timeout since the leader's last message. 0 without a leader. */
+  get leaseTicks(): number {
     const { lead, electionElapsed, options } = this.#raft;
-    return lead !== NONE && electionElapsed >= 2 * options.electionTicks;
+    return lead === NONE ? 0 : Math.max(0, options.electionTicks - electionElapsed);
+  }
+
+  /** True if this node is the leader and the only member. */
+  get isAlone(): boolean {
+    return this.isLeader && this.#raft.tracker.ids.length === 1;
+  }
+
+  /** True if this node is the leader, and a member has not confirmed its whole log. */
+  get isReplicating(): boolean {
+    const { tracker, log } = this.#raft;
+    return this.isLeader && tracker.ids.some((id) => tracker.ackedIndex(id) !== log.lastIndex);
   }
 
   get term(): number {

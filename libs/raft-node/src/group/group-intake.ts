@@ -61,6 +61,11 @@ export class GroupIntake {
     this.#reads = new Reads(context.timing.random);
   }
 
+  /** Whether the core has a proposal or a read that is not complete. */
+  get isWaiting(): boolean {
+    return this.#proposals.count > 0 || this.#reads.count > 0;
+  }
+
   propose(proposal: Proposal): void {
     const isBytes = (proposal.data as unknown) instanceof Uint8Array;
     const refusal = isBytes

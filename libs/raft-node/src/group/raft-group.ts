@@ -41,6 +41,7 @@ import type { LogPosition, Proposal } from './proposals.ts';
 import type { Reader } from './reads.ts';
 import { readApplied } from './read-applied.ts';
 import { SnapshotTaker } from './snapshot-taker.ts';
+import { quietTicksOf } from '../timing.ts';
 
 export class RaftGroup implements TurnTaker {
   readonly id: GroupId;
@@ -252,20 +253,34 @@ export class RaftGroup implements TurnTaker {
     return this.#failed;
   }
 
-  /** Whether ticks have no effect: this node is the only member and the leader, and no work waits. */
-  get canRest(): boolean {
-    if (!this.isLeader || this.#applied < this.lastIndex || this.isLogFull || this.#snapshots.isFailing)
-      return false;
-    return this.#node.status().progress.size === 1;
+  /** For MultiRaft: the most ticks that one timer may cover. */
+  get restTicksMax(): number {
+    const { timing } = this.#context;
+    if (this.isLogFull || this.#snapshots.isFailing) return 1;
+    if (this.#node.isAlone) return timing.electionTicks;
+    const quietTicks = quietTicksOf(timing);
+    if (this.isLeader || quietTicks === 1) return quietTicks;
+    // The heartbeats wake a follower, so its own timer only has to notice their absence.
+    return Math.max(1, Math.min(2 * quietTicks, this.#node.leaseTicks - 1));
   }
 
-  /** Called by MultiRaft on every clock tick. */
-  tick(): void {
-    this.#guarded(() => this.#node.tick());
-    if (this.#node.isLeaderSilent) this.#guarded(() => this.#node.forgetLeader());
-    this.#intake.tick();
+  /** For MultiRaft: whether a request or a follower may need a retry or a timeout. */
+  get isWaiting(): boolean {
+    return this.#intake.isWaiting || this.#node.isReplicating;
+  }
+
+  /** Called by MultiRaft with the number of ticks that have passed. Returns a leader that has timed out. */
+  tick(count: number): NodeId {
+    const followed = this.isLeader ? NONE : this.lead;
+    this.#guarded(() => {
+      for (let i = 0; i < count; i++) this.#node.tick();
+    });
+    const hasTimedOut = followed !== NONE && this.#node.leaseTicks === 0;
+    if (hasTimedOut) this.#guarded(() => this.#node.forgetLeader());
+    for (let i = 0; i < count; i++) this.#intake.tick();
     this.#taker.tick();
     if (this.isLogFull) this.#taker.relieve();
+    return hasTimedOut ? followed : NONE;
   }
 
   /** Called by MultiRaft when the heartbeats of quiet groups are due. */

@@ -24,6 +24,7 @@
 import { once } from 'node:events';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import {
+  alignedDelayMs,
   assert,
   checkIntegers,
   silentLogger,
@@ -287,9 +288,10 @@ export class TcpTransport implements PeerTransport {
   }
 
   #armCheck(): void {
-    this.#stopChecks = this.#context.clock.after(CHECK_MS, () => {
+    const { clock } = this.#context;
+    this.#stopChecks = clock.after(alignedDelayMs(clock, CHECK_MS), () => {
       this.#armCheck();
-      if (this.#isChecking) return;
+      if (this.#isChecking || this.#peers.size === 0) return;
       this.#isChecking = true;
       // Check after the network poll, which reads the data that arrived while this process was paused.
       setImmediate(() => {

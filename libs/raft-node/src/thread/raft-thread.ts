@@ -21,12 +21,12 @@ import type { GroupId } from '../peers/peer-transport.ts';
 import type { LogPosition } from '../group/proposals.ts';
 import { groupStopped } from '../group/group-refusals.ts';
 import type { StoredGroups } from '../group/tombstone.ts';
-import type { WorkerOptions } from './raft-worker.ts';
+import type { WorkerData, WorkerOptions } from './raft-worker.ts';
 import { TickQueue } from './tick-queue.ts';
 import { ThreadGroup, type ThreadGroupOptions } from './thread-group.ts';
 import {
   faultOf,
-  machineMs,
+  Pulse,
   readEntries,
   readJson,
   readSized,
@@ -59,6 +59,7 @@ export interface RaftThreadOptions extends WorkerOptions {
 const QUERY_TIMEOUT_MS = 2_000;
 /** Added to the proposal timeout for commands, so that the worker's own timeouts fire first. */
 const COMMAND_SLACK_MS = 5_000;
+const HUNG_TICKS = 2;
 
 export class RaftThread {
   readonly #worker: Worker;
@@ -67,14 +68,17 @@ export class RaftThread {
   readonly #logger: Logger;
   readonly #writer: RecordWriter;
   readonly #waiting: WaitingCalls;
-  /** The time after the worker's last pulse during which no other node can have been elected. */
+  /** No other node can have been elected while the worker is overdue by less than this time. */
   readonly #leaseMs: number;
+  /** The other members have elected leaders once the worker is overdue by this time. */
+  readonly #hungMs: number;
   readonly #groups = new Map<GroupId, ThreadGroup>();
   /** Shared by all groups, because their snapshots may coincide. */
   readonly #snapshotSlices = new TickQueue();
-  #lastPulseMs = 0;
+  readonly #pulse = new Pulse();
   /** Undefined while no call waits. */
   #stopTicks: (() => void) | undefined;
+  #hungTicks = 0;
   #address = '';
   #failure: Fault | undefined;
   #isAbandoned = false;
@@ -85,12 +89,15 @@ export class RaftThread {
     | undefined;
 
   private constructor(options: RaftThreadOptions, unlock: () => void) {
-    const { logger = silentLogger, onBroken: _, onRefused: _refused, workerUrl, ...workerData } = options;
+    const { logger = silentLogger, onBroken: _, onRefused: _refused, workerUrl, ...sent } = options;
+    const workerData: WorkerData = { ...sent, pulse: this.#pulse.memory };
     this.#options = options;
     this.#logger = logger;
-    const { proposalTimeoutMs, readTimeoutMs, electionMs, heartbeatMs } = withDefaults(options);
-    // The heartbeats of a group that falls quiet are up to two and a half intervals apart.
-    this.#leaseMs = electionMs - (electionMs > 9 * heartbeatMs ? 3 : 2) * heartbeatMs;
+    const { proposalTimeoutMs, leaderlessTimeoutMs, readTimeoutMs, electionMs, heartbeatMs } =
+      withDefaults(options);
+    // The heartbeats of a group that falls quiet are up to a quarter of the timeout and an interval apart.
+    this.#leaseMs = electionMs - heartbeatMs - (electionMs > 9 * heartbeatMs ? electionMs / 4 : heartbeatMs);
+    this.#hungMs = Math.max(2 * electionMs, leaderlessTimeoutMs);
     this.#waiting = new WaitingCalls({
       propose: proposalTimeoutMs,
       read: readTimeoutMs,
@@ -146,9 +153,9 @@ export class RaftThread {
     return this.#address;
   }
 
-  /** The time since the worker's last pulse. It is negative while the worker rests. */
+  /** The time by which the worker is overdue, as during a sync. It is negative while the worker rests. */
   get silentMs(): number {
-    return machineMs() - this.#lastPulseMs;
+    return this.#pulse.overdueMs;
   }
 
   /** Sets the addresses of the other nodes. */
@@ -207,9 +214,12 @@ export class RaftThread {
     return (await this.#command({ kind: 'stored' })) as StoredGroups;
   }
 
-  /** @throws {Fault} `unavailable`, reason `raft_stuck`, if the worker does not respond within 2 s. */
-  async stats(): Promise<ThreadStats> {
-    return (await this.#command({ kind: 'stats' })) as ThreadStats;
+  /**
+   * Without `hasGroups` the list of groups is empty, which makes the call several times cheaper.
+   * @throws {Fault} `unavailable`, reason `raft_stuck`, if the worker does not respond within 2 s.
+   */
+  async stats({ hasGroups = true } = {}): Promise<ThreadStats> {
+    return (await this.#command({ kind: 'stats', hasGroups })) as ThreadStats;
   }
 
   /**
@@ -285,6 +295,9 @@ export class RaftThread {
       this.#stopTicks = undefined;
       if (this.#waiting.size > 0) this.#armTick();
       this.#waiting.tick();
+      // After a pause of the whole process, the worker is overdue until it has run.
+      this.#hungTicks = this.silentMs > this.#hungMs ? this.#hungTicks + 1 : 0;
+      if (this.#hungTicks > HUNG_TICKS) this.#waiting.expireReplicated();
     });
   }
 
@@ -297,6 +310,10 @@ export class RaftThread {
   #receive(bytes: Uint8Array): void {
     const reader = new ByteReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
     while (reader.left > 0 && !this.#isAbandoned) this.#handleRecord(reader.u8(), reader);
+    this.#hungTicks = 0;
+    if (this.#waiting.size > 0) return;
+    this.#stopTicks?.();
+    this.#stopTicks = undefined;
   }
 
   #handleRecord(kind: number, reader: ByteReader): void {
@@ -331,9 +348,6 @@ export class RaftThread {
         const [group, job] = [reader.varint(), reader.varint()];
         return this.#groups.get(group)?.snapshot(job);
       }
-      case TO_MAIN.pulse:
-        this.#lastPulseMs = reader.varint();
-        return;
       case TO_MAIN.event:
         this.#event(readJson(reader) as WorkerEvent);
         return;

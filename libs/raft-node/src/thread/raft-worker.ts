@@ -3,7 +3,7 @@
  * time whatever the main thread does. State machines run in the main thread. Entries are streamed to it in
  * order, and the responses that depend on them follow in the same stream.
  *
- * {@link RaftThread} starts the worker with {@link WorkerOptions} as its data.
+ * {@link RaftThread} starts the worker with {@link WorkerData} as its data.
  */
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ import { copyFolder } from './copy-folder.ts';
 import { runGroupCommand } from './group-commands.ts';
 import { ThreadMachine } from './thread-machine.ts';
 import {
-  machineMs,
+  Pulse,
   readJson,
   readSized,
   RecordWriter,
@@ -62,6 +62,10 @@ export interface WorkerOptions extends TimingOptions {
   readonly startGraceMs?: number;
 }
 
+export interface WorkerData extends WorkerOptions {
+  readonly pulse: Pulse['memory'];
+}
+
 class RaftWorker {
   readonly #port: MessagePort;
   readonly #writer = new RecordWriter((message) => this.#port.postMessage(message, [message.bytes.buffer]));
@@ -86,7 +90,7 @@ class RaftWorker {
   }
 
   /** Returns false if startup failed, after reporting the fault to the main thread. */
-  async start(options: WorkerOptions): Promise<boolean> {
+  async start(options: WorkerData): Promise<boolean> {
     try {
       await this.#start(options);
       return true;
@@ -99,7 +103,7 @@ class RaftWorker {
     }
   }
 
-  async #start(options: WorkerOptions): Promise<void> {
+  async #start(options: WorkerData): Promise<void> {
     const { nodeId, folder, certificatesFolder } = options;
     this.#folder = folder;
     if (certificatesFolder !== undefined)
@@ -134,6 +138,7 @@ class RaftWorker {
       this.#logger.error({ fault: message }, "failed to persist a peer's log id"),
     );
     this.#transport.identify(this.#wal.walId, peerLogs);
+    const pulse = new Pulse(options.pulse);
     this.#raft = new MultiRaft({
       ...options,
       ...shared,
@@ -144,16 +149,14 @@ class RaftWorker {
       defer: (run) => void setImmediate(run),
       logger: this.#logger,
       onBroken,
-      onPulse: (restMs) => this.#pulse(restMs),
+      onPulse: (restMs) => {
+        pulse.dueIn(restMs);
+        // A slow sync must not delay the responses and the new leaders that are already known.
+        if (restMs === 0) this.#writer.send();
+      },
     });
-    this.#pulse(0);
+    pulse.dueIn(0);
     this.#emit({ kind: 'listening', address: this.#transport.address });
-  }
-
-  /** Signals that this thread is running. Without pulses the main thread stops trusting its leadership. */
-  #pulse(restMs: number): void {
-    this.#writer.begin(TO_MAIN.pulse);
-    this.#writer.varint(machineMs() + restMs);
   }
 
   receive({ bytes, shared }: TurnMessage): void {
@@ -284,7 +287,7 @@ class RaftWorker {
           syncs: this.#timed.durations,
           isDiskFull: raft.isDiskFull,
           peerSilences: this.#transport?.peerSilences,
-          groups: [...raft.groups()].map((group) => [group.id, group.stats()]),
+          groups: command.hasGroups ? [...raft.groups()].map((group) => [group.id, group.stats()]) : [],
         };
       case 'copy':
         copyFolder(this.#folder, command.folder);
@@ -388,7 +391,7 @@ function begin(wal: Wal): Promise<void> {
 /** Starts the worker. Messages that arrive during startup are queued by the port. */
 async function serve(port: MessagePort): Promise<void> {
   const worker = new RaftWorker(port);
-  if (await worker.start(workerData as WorkerOptions))
+  if (await worker.start(workerData as WorkerData))
     port.on('message', (message: TurnMessage) => worker.receive(message));
 }
 

@@ -31,7 +31,7 @@ export interface GroupLink {
   propose(data: Uint8Array, relieves: boolean): Promise<LogPosition>;
   read(): Promise<number>;
   command(command: CommandBody): Promise<unknown>;
-  /** Returns whether the worker's last pulse is so recent that no other node can have been elected. */
+  /** Returns false if the worker is so late that another node may have been elected. */
   isHeard(): boolean;
   entries(from: number, bytesMax: number): Promise<readonly Entry[]>;
   hold(index: number): void;

@@ -21,9 +21,9 @@
  *                      restore   group, index, data       a chunk of a snapshot; an empty one ends it
  *                      snapshot  group, job               a request for a snapshot
  *                      event     JSON
- *                      pulse     ms                       the worker was running at this machineMs()
  *
- * A record kind is one byte, numbers are varints, and data is length-prefixed.
+ * A record kind is one byte, numbers are varints, and data is length-prefixed. The worker's pulse is in
+ * shared memory, so that it does not wake the main thread.
  */
 import { hrtime } from 'node:process';
 import { Fault, toFault, type FaultCode } from '@ringwatch/kernel';
@@ -65,8 +65,7 @@ export const TO_MAIN = {
   restore: 6,
   snapshot: 7,
   event: 8,
-  pulse: 9,
-  entries: 10,
+  entries: 9,
 } as const;
 
 /** Number of snapshot chunks that either side reads and sends in one slice. */
@@ -92,7 +91,8 @@ export type Command = { readonly id: number } & (
   | { readonly kind: 'change'; readonly group: GroupId; readonly change: SentChange }
   | { readonly kind: 'peers'; readonly addresses: readonly (readonly [NodeId, string])[] }
   | { readonly kind: 'copy'; readonly folder: string }
-  | { readonly kind: 'stats' | 'stored' | 'close' }
+  | { readonly kind: 'stats'; readonly hasGroups: boolean }
+  | { readonly kind: 'stored' | 'close' }
 );
 
 /** A distributive `Omit`, applied to each member of a union. */
@@ -161,9 +161,17 @@ export interface TurnMessage {
   readonly shared: readonly SharedArrayBuffer[];
 }
 
-/** A monotonic clock that all threads of a process share. */
-export function machineMs(): number {
-  return Number(hrtime.bigint() / 1_000_000n);
+/** The time at which the worker is due to run again, on a monotonic clock that all threads share. */
+export class Pulse {
+  constructor(readonly memory = new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT))) {}
+
+  get overdueMs(): number {
+    return Number(hrtime.bigint() - Atomics.load(this.memory, 0)) / 1e6;
+  }
+
+  dueIn(delayMs: number): void {
+    Atomics.store(this.memory, 0, hrtime.bigint() + BigInt(Math.round(delayMs * 1e6)));
+  }
 }
 
 /** Batches records and posts them at the end of the current turn. */

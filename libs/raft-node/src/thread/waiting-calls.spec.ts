@@ -1,5 +1,6 @@
 import { Fault } from '@ringwatch/kernel';
 import { describe, expect, test } from 'vitest';
+import type { ThreadGroup } from './thread-group.ts';
 import {
   PROPOSALS_MAX,
   PROPOSED_BYTES_MAX,
@@ -13,11 +14,11 @@ const TIMEOUTS = { propose: 1_000, read: 300, command: 2_000, query: 200, long: 
 function waiting() {
   const calls = new WaitingCalls(TIMEOUTS);
   const results: unknown[] = [];
-  const add = (kind: CallKind, bytes = 0): number =>
+  const add = (kind: CallKind, bytes = 0, voters?: number[]): number =>
     calls.add(kind, {
       resolve: (result) => void results.push(result),
       reject: (fault) => void results.push(fault),
-      group: undefined,
+      group: voters && ({ members: { voters } } as unknown as ThreadGroup),
       data: new Uint8Array(bytes),
     });
   const pass = (ms: number): void => {
@@ -42,6 +43,17 @@ describe('calls pending on the worker', () => {
     calls.take(id)?.resolve('late');
     pass(10_000);
     expect(results).toHaveLength(1);
+  });
+
+  test('a hung worker fails once the proposals that another node can take, and no others', () => {
+    const { calls, results, add, pass } = waiting();
+    add('propose', 1, [1, 2, 3]);
+    const sole = add('propose', 1, [1]);
+    calls.expireReplicated();
+    calls.expireReplicated();
+    calls.take(sole)?.resolve('stored');
+    pass(10_000);
+    expect(results).toMatchObject([{ reason: 'proposal_unknown' }, 'stored']);
   });
 
   test('long calls never time out, and each call is resolved by its id', () => {

@@ -7,6 +7,7 @@
  *    memory.
  * 3. Timeouts are counted in ticks, not wall time, because a busy main thread may have responses in its
  *    queue.
+ * 4. While the worker hangs, other members take over its groups, so their proposals fail early.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import { busy, queueFull, tooManyReads } from '../group/group-refusals.ts';
@@ -129,6 +130,16 @@ export class WaitingCalls {
     for (const [i, queue] of this.#queues.entries()) this.#expire(KINDS[i] as CallKind, queue);
   }
 
+  /** Invariant 4. The proposals of a sole voter keep waiting, because no other node can take them. */
+  expireReplicated(): void {
+    let fault: Fault | undefined;
+    for (const call of this.#queue('propose').calls.values()) {
+      if (call.hasTimedOut || call.group?.members?.voters.length === 1) continue;
+      call.hasTimedOut = true;
+      call.reject((fault ??= unknownOutcome()));
+    }
+  }
+
   /** Rejects all calls with an unknown outcome, because the worker will not respond any more. */
   fail(fault: Fault): void {
     const unknown = unknownOutcome(fault);
@@ -148,7 +159,7 @@ export class WaitingCalls {
     let fault: Fault | undefined;
     for (; queue.head < expiring.length; queue.head++) {
       const call = calls.get(expiring[queue.head] as number);
-      if (call === undefined) continue;
+      if (call === undefined || call.hasTimedOut) continue;
       if (call.deadlineTick > this.#tick) break;
       call.hasTimedOut = true;
       call.reject((fault ??= this.#expired(kind)));

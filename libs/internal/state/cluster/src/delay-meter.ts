@@ -5,7 +5,7 @@
  * A stall of the main thread also delays the Raft thread's signs of life. So a stall counts for the disk only
  * while the main thread is on time.
  */
-import type { Clock } from '@ringwatch/kernel';
+import { alignedDelayMs, type Clock } from '@ringwatch/kernel';
 
 export const SLOW_RESOURCES = ['main-thread', 'disk'] as const;
 export type SlowResource = (typeof SLOW_RESOURCES)[number];
@@ -26,10 +26,9 @@ interface Stall {
   readonly resource: SlowResource;
 }
 
-const TICK_MS = 200;
+const TICK_MS = 250;
 const LATE_MS = 50;
-/** The Raft thread sends a pulse every 100 ms. */
-const RAFT_SILENT_MS = 250;
+const RAFT_SILENT_MS = 150;
 const SUSTAINED_SECONDS = 3;
 const RECENT_SECONDS = 10;
 
@@ -39,7 +38,7 @@ export class DelayMeter {
   #wasLate = false;
   #cancel: (() => void) | undefined;
 
-  /** @param readRaftSilenceMs returns the time since the Raft thread last ran. */
+  /** @param readRaftSilenceMs returns the time by which the Raft thread is overdue. */
   constructor(
     private readonly clock: Clock,
     private readonly readRaftSilenceMs: () => number,
@@ -76,8 +75,9 @@ export class DelayMeter {
   }
 
   #schedule(): void {
-    this.#dueMs = this.clock.monotonicMs() + TICK_MS;
-    this.#cancel = this.clock.after(TICK_MS, () => this.#tick());
+    const delayMs = alignedDelayMs(this.clock, TICK_MS);
+    this.#dueMs = this.clock.monotonicMs() + delayMs;
+    this.#cancel = this.clock.after(delayMs, () => this.#tick());
   }
 
   #tick(): void {

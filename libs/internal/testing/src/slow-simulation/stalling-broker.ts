@@ -19,7 +19,8 @@ export interface SlowWorld {
 
 type Group = Pick<MovedGroup, 'lead' | 'members' | 'transferLeadership'> & { readonly id: GroupId };
 
-const PULSE_MS = 100;
+/** The pulse precedes each sync, which is modelled by a short interval. */
+const PULSE_MS = 50;
 const GREETING_TIMEOUT_MS = 1_000;
 const PROBE_TIMEOUT_MS = 2_000;
 const RECONCILE_MS = 500;
@@ -35,7 +36,6 @@ export class StallingBroker {
   readonly #clock: SimulatedClock;
   readonly #leadsSinceMs = new Map<GroupId, number>();
   #raftRanMs = 0;
-  #pulseMs = 0;
 
   constructor(
     readonly node: SimulatedNode,
@@ -56,7 +56,7 @@ export class StallingBroker {
       guard: { generation: 1, isRolledBack: false, checkGeneration: () => undefined },
       clock,
     });
-    const readSilenceMs = (): number => world.time.nowMs - this.#pulseMs;
+    const readSilenceMs = (): number => world.time.nowMs - this.#raftRanMs - PULSE_MS;
     this.monitor = new ProgressMonitor({
       nodeId,
       raft: {
@@ -95,9 +95,7 @@ export class StallingBroker {
 
   #pulse(): void {
     const { time } = this.world;
-    const atMs = time.nowMs;
-    this.#raftRanMs = atMs;
-    this.main.enter(() => (this.#pulseMs = atMs));
+    this.#raftRanMs = time.nowMs;
     time.after(PULSE_MS, () => this.node.enter(() => this.#pulse()));
   }
 

@@ -59,7 +59,7 @@ export class LogSpace {
     const shareBytes = retainedShare(this.#logBytes, this.options.logBytesMax, sizes, this.bytesMax);
     for (const replica of replicas) void replica.maintain(shareBytes);
     void this.#measureFreeSpace();
-    this.options.raft.stats().then(
+    this.options.raft.stats({ hasGroups: false }).then(
       ({ wal, isDiskFull }) => {
         this.#logBytes = wal.sizeBytes;
         this.#isDiskFull = isDiskFull;

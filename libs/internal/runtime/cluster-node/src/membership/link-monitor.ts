@@ -9,7 +9,9 @@ import type { OtherBrokers } from './other-brokers.ts';
 
 export interface LinkMonitorOptions {
   readonly nodeId: NodeId;
-  readonly raft: { stats(): Promise<{ readonly peerSilences?: PeerSilences }> };
+  readonly raft: {
+    stats(options: { hasGroups: boolean }): Promise<{ readonly peerSilences?: PeerSilences }>;
+  };
   readonly others: Pick<OtherBrokers, 'linkViews' | 'raftAddresses' | 'serving'>;
   readonly peers: Pick<Peers, 'isDisconnected' | 'connect'>;
   /** Returns the open Raft groups, including the control group. */
@@ -73,7 +75,7 @@ export class LinkMonitor {
     const { nodeId, raft, others, groups, clock } = this.options;
     // The Raft thread of a single broker may rest.
     if (others.raftAddresses.size === 0 && this.#silences.length === 0) return;
-    const stats = await raft.stats();
+    const stats = await raft.stats({ hasGroups: false });
     if (this.#stop.signal.aborted) return;
     this.#forwarding.update(others.serving);
     const raftSilences = stats.peerSilences ?? [];
