@@ -2,7 +2,8 @@
  * Finds the brokers that run but are far slower than their peers, and takes leadership from them.
  *
  * 1. The healthy brokers act, because a slow broker may be unable to. Its Raft thread only has to transfer.
- * 2. Slowness is relative to the median of the other brokers, so equal load moves nothing.
+ * 2. Slowness is relative to the lower median of the other brokers, so equal load moves nothing, and one
+ *    broker's recent stall excuses no other.
  * 3. A broker whose Raft thread responds, but from which nobody has a heartbeat, has a hung main thread. Only
  *    a majority may conclude that, or both sides of a firewall would take the other's groups.
  * 4. A broker gets no leadership for a while after it was slow, and for twice as long after each relapse.
@@ -125,15 +126,15 @@ export class SlowBrokers {
       : undefined;
   }
 
-  /** An observer that has stalled itself misses heartbeats, so its own delay is a lower bound. */
+  /** An observer that is stalling itself misses heartbeats, so its own delay is a lower bound. */
   #findUsualDelayMs(node: NodeId, brokers: ReadonlyMap<NodeId, BrokerProgress>): number {
     const others = [...brokers].flatMap(([other, { delay }]) =>
       other === node ? [] : (delay?.recentMs ?? []),
     );
-    const medianMs = others.toSorted((a, b) => a - b)[others.length >> 1] ?? Infinity;
+    const medianMs = others.toSorted((a, b) => a - b)[(others.length - 1) >> 1] ?? Infinity;
     return node === this.self
       ? medianMs
-      : Math.max(medianMs, brokers.get(this.self)?.delay?.recentMs ?? Infinity);
+      : Math.max(medianMs, brokers.get(this.self)?.delay?.sustainedMs ?? Infinity);
   }
 
   #record(node: NodeId, resource: SlowResource): void {

@@ -33,3 +33,15 @@ test('planted bug: a minority may declare the others hung', async () => {
   });
   await expect(simulateSlowness(1, 'blocked-ports')).rejects.toThrow('blames the healthy broker');
 });
+
+test("planted bug: a peer's recent freeze excuses a hung broker", async () => {
+  const { update } = Object.getOwnPropertyDescriptors(SlowBrokers.prototype);
+  vi.spyOn(SlowBrokers.prototype, 'update').mockImplementation(function (this: SlowBrokers, brokers, nowMs) {
+    const recentMs = Math.max(...brokers.values().map(({ delay }) => delay?.recentMs ?? 0));
+    const alike = brokers
+      .entries()
+      .map(([node, one]) => [node, { ...one, delay: one.delay && { ...one.delay, recentMs } }] as const);
+    update.value!.call(this, new Map(alike), nowMs);
+  });
+  await expect(simulateSlowness(1, 'hang-after-freeze')).rejects.toThrow('a hung broker still leads');
+});

@@ -16,6 +16,7 @@ import { StallingBroker } from './stalling-broker.ts';
 
 export const SLOW_SCENARIOS = [
   'hang',
+  'hang-after-freeze',
   'throttle',
   'disk',
   'blocked-ports',
@@ -33,6 +34,9 @@ interface Pausable {
 
 const GROUPS = [1, 2, 3];
 const TAKEOVER_MS = 9_000;
+/** Clients need the rest of the 5 s that a pause of writes may last. */
+const QUICK_TAKEOVER_MS = 4_000;
+const ELECTED_MS = 1_150;
 const FAULT_MS = 30_000;
 const RETURN_MS = 50_000;
 const RELAPSES = { duringMs: 240_000, returnsMax: 3 };
@@ -77,6 +81,7 @@ class Simulation {
     this.#isFaulty = true;
     if (scenario === 'equal-load' || scenario === 'freeze') await this.#slowAll(scenario);
     else if (scenario === 'blocked-heartbeats') await this.#blockHeartbeats();
+    else if (scenario === 'hang-after-freeze') await this.#hangAfterFreeze(this.#chooseVictim());
     else if (scenario === 'relapse') await this.#relapse(this.#chooseVictim());
     else await this.#slowOne(this.#chooseVictim(), scenario);
   }
@@ -97,6 +102,7 @@ class Simulation {
     const syncMs = 1_000 + 4_000 * this.#random.next();
     if (scenario === 'disk') this.#stall([node], () => [syncMs, 20]);
     if (scenario === 'blocked-ports') victim.blockedPorts = ['cluster', 'grpc'];
+    if (scenario === 'disk') await this.#checkDeposed(victim, syncMs);
     // A stalled Raft thread needs three syncs to finish an election that it has begun, and may win it
     // briefly.
     await this.#pass(TAKEOVER_MS + (scenario === 'disk' ? 3 * syncMs : 0));
@@ -116,6 +122,26 @@ class Simulation {
     victim.blockedPorts = [];
     await this.#pass(RETURN_MS);
     this.#checkReturned();
+  }
+
+  /** A sync that outlasts the elections costs the broker all of its groups, without a verdict. */
+  async #checkDeposed({ node }: StallingBroker, syncMs: number): Promise<void> {
+    await this.#pass(ELECTED_MS);
+    const peers = this.#brokers.filter((broker) => broker.node !== node);
+    const isKept = peers.some((peer) => GROUPS.some((id) => peer.node.group(id)?.lead === node.id));
+    if (isKept && syncMs > ELECTED_MS) throw new Violation('a group still follows a broker whose sync hangs');
+  }
+
+  async #hangAfterFreeze(victim: StallingBroker): Promise<void> {
+    const peers = this.#brokers.filter((broker) => broker !== victim);
+    const { main, node } = peers[randomBelow(this.#random, peers.length)] as StallingBroker;
+    const frozenMs = 2_000 + 4_000 * this.#random.next();
+    this.#stall([main, node], () => [frozenMs, 2 * FAULT_MS]);
+    await this.#pass(frozenMs + 3_000 * this.#random.next());
+    victim.main.pause();
+    await this.#pass(QUICK_TAKEOVER_MS);
+    if (victim.ledGroups.length > 0)
+      throw new Violation('a hung broker still leads after a freeze of its peer');
   }
 
   async #slowAll(scenario: SlowScenario): Promise<void> {
