@@ -1,6 +1,6 @@
 /** Relays the gateways' lists of signed-out sessions. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import { Controller, Module, type DynamicModule } from '@nestjs/common';
+import { Controller, Inject, Module, type DynamicModule } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 import { SignOuts } from '@ringwatch/access';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
@@ -21,13 +21,15 @@ export interface SignOutParts {
   readonly credentials: ChannelCredentials;
 }
 
+const STATE = Symbol('SignOutState');
+
 @Controller()
 class SignOutsController {
-  constructor(private readonly list: SignOuts) {}
+  constructor(@Inject(STATE) private readonly state: Parameters<typeof respondToExchange>[1]) {}
 
   @GrpcMethod('SignOutService', 'Exchange')
-  exchange(request: SignOutMessage): SignOutMessage {
-    return respondToExchange(this.list, request, systemClock.nowMs());
+  exchange(request: SignOutMessage): Promise<SignOutMessage> {
+    return respondToExchange(request, this.state);
   }
 }
 
@@ -36,23 +38,22 @@ export class SignOutsModule {
   /** Also starts the exchange with the other brokers, because gateways may use different brokers. */
   static of({ process: { lifecycle }, view, credentials }: SignOutParts): DynamicModule {
     const list = new SignOuts();
+    const state = { list, clock: systemClock, signal: lifecycle.signal };
     const rpc = { package: PACKAGE, packageDefinition, service: 'SignOutService', method: 'Exchange' };
     const clients = new UnaryClients({ ...rpc, credentials });
     lifecycle.on('close', 'sign-outs', () => clients.close());
     const otherBrokers = (): string[] =>
       view.read().members.flatMap(({ id, addresses }) => (id === view.self ? [] : (addresses['grpc'] ?? [])));
     void new SignOutExchange({
-      list,
-      clock: systemClock,
+      ...state,
       // A broker with an empty list stays silent. The brokers that have entries call it.
       peers: () => (list.digest === '' ? [] : otherBrokers()),
-      call: (broker, request, signal) => clients.call(broker, request, signal),
-      signal: lifecycle.signal,
+      call: (broker, request, signal) => clients.call(broker, request, signal, request.waitMs),
     }).run();
     return {
       module: SignOutsModule,
       controllers: [SignOutsController],
-      providers: [{ provide: SignOuts, useValue: list }],
+      providers: [{ provide: STATE, useValue: state }],
     };
   }
 }

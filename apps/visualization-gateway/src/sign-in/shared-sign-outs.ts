@@ -32,7 +32,7 @@ export async function shareSignOuts(
     list,
     clock: systemClock,
     peers: brokers,
-    call: (broker, request, signal) => clients.call(broker, request, signal),
+    call: (broker, request, signal) => clients.call(broker, request, signal, request.waitMs),
     onExchanged: (_broker, error) => {
       if (error === undefined) responses++;
       void save();

@@ -24,6 +24,8 @@ export interface SignOutList {
   /** Identifies the sender's whole list. Empty for an empty list. */
   readonly digest: string;
   readonly signOuts: readonly SignOut[];
+  /** In a request: how long the broker may withhold its response while the digests are equal. */
+  readonly waitMs: number;
 }
 
 /** One ended session, or a cutoff that ends all sessions that expire at or before `expires_at_ms`. */
@@ -37,7 +39,7 @@ export interface SignOut {
 }
 
 function createBaseSignOutList(): SignOutList {
-  return { digest: "", signOuts: [] };
+  return { digest: "", signOuts: [], waitMs: 0 };
 }
 
 export const SignOutList: MessageFns<SignOutList> = {
@@ -47,6 +49,9 @@ export const SignOutList: MessageFns<SignOutList> = {
     }
     for (const v of message.signOuts) {
       SignOut.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.waitMs !== 0) {
+      writer.uint32(24).uint32(message.waitMs);
     }
     return writer;
   },
@@ -78,6 +83,14 @@ export const SignOutList: MessageFns<SignOutList> = {
             }
 
             message.signOuts.push(SignOut.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.waitMs = reader.uint32();
             continue;
           }
         }

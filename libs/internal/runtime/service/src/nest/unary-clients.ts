@@ -49,13 +49,13 @@ export class UnaryClients {
     this.#options = options;
   }
 
-  /** Rejects with the gRPC error, after 5 s, or when the signal aborts. */
-  async call(address: string, request: object, signal: AbortSignal): Promise<unknown> {
+  /** Rejects with the gRPC error, after 5 s plus the `waitMs` of a long poll, or when the signal aborts. */
+  async call(address: string, request: object, signal: AbortSignal, waitMs = 0): Promise<unknown> {
     signal.throwIfAborted();
     const { service, method } = this.#options;
     const client = this.#clientOf(address);
     const call = client.getService<Record<string, Method>>(service)[method] as Method;
-    const response = call(request, new Metadata(), { deadline: Date.now() + DEADLINE_MS });
+    const response = call(request, new Metadata(), { deadline: Date.now() + DEADLINE_MS + waitMs });
     try {
       return await firstValueFrom(response.pipe(takeUntil(fromEvent(signal, 'abort'))));
     } catch (error) {
