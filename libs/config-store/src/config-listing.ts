@@ -5,6 +5,7 @@
  *
  * Tested by config-listing.contract.spec.ts.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { KvListing, KvStore } from '@ringwatch/consul-client';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { withoutFolders } from './layout.ts';
@@ -19,12 +20,18 @@ export function verifiedListing(
   defaults: { minTimeoutMs?: number } = {},
 ): Pick<KvStore, 'list'> {
   let previous: readonly string[] = [];
+  let verifiedIndex: number | undefined;
   return {
     list: async (prefix, options) => {
       const listing = withoutFolders(await kv.list(prefix, { ...defaults, ...options }));
+      // An expired blocking query hides nothing new, since a hidden write raises the index too.
+      const keys = listing.entries.map(({ key }) => key);
+      const hasTimedOut = listing.index === verifiedIndex && options?.index === verifiedIndex;
+      if (hasTimedOut && isDeepStrictEqual(keys, previous)) return listing;
       const probes = keysToProbe(namespace, listing, previous).filter((key) => key.startsWith(prefix));
       await Promise.all(probes.map((key) => checkReadable({ kv, namespace }, key, options?.signal)));
-      previous = listing.entries.map(({ key }) => key);
+      previous = keys;
+      verifiedIndex = listing.index;
       return listing;
     },
   };
