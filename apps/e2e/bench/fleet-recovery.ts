@@ -38,6 +38,8 @@ const { values: options, positionals } = parseArgs({
 /** Longer than the recovery of a slow broker, and the hold-down of leaders. */
 const RETURN_MS = 180_000;
 const KILL_SPREAD_MS = 5_000;
+const AFTER_FREEZE = 'freeze+';
+const FREEZE_MS = 4_000;
 /** A head is loaded when it has not grown by this part for some seconds. New reports add less. */
 const LOADED = { growth: 0.02, seconds: 8 };
 
@@ -124,19 +126,27 @@ async function measureRestart(fleet: RunningFleet): Promise<void> {
   print('worst small query after a restart, over the worst before', after.queryMs / before.queryMs, 'times');
 }
 
-/** The fault hits the broker that evaluates the rules. */
+/** The fault hits the broker that evaluates the rules. With `freeze+FAULT`, it follows a peer's freeze. */
 async function measureFault(fleet: RunningFleet, name: string): Promise<void> {
   const { brokers } = fleet.cluster;
-  const fault = SLOW_FAULTS[name];
+  const fault = SLOW_FAULTS[name.replace(AFTER_FREEZE, '')];
   if (fault === undefined)
     throw new Error(`unknown part ${name}: expected steady, restart, failover or one of the slow faults`);
   const victim = brokers[await findLeader(fleet)] as ChildApp;
   const service = await observeService(fleet, async () => {
     await delay(2_000);
+    if (name.startsWith(AFTER_FREEZE)) await freeze(brokers.find((one) => one !== victim) as ChildApp);
     await fault.inject(victim, fleet.options.folder, () => delay(1_000 * Number(options['fault-seconds'])));
     await delay(10_000);
   });
   printService(name, service);
+}
+
+async function freeze(broker: ChildApp): Promise<void> {
+  broker.signal('SIGSTOP');
+  await delay(FREEZE_MS);
+  broker.signal('SIGCONT');
+  await delay(1_000);
 }
 
 function awaitLeaders({ cluster }: RunningFleet): Promise<void> {
@@ -147,7 +157,8 @@ function awaitLeaders({ cluster }: RunningFleet): Promise<void> {
   return until('the return of the leaders', areBack, { timeoutMs: RETURN_MS });
 }
 
-const parts = positionals.length > 0 ? positionals : ['restart', 'failover', ...Object.keys(SLOW_FAULTS)];
+const allParts = ['restart', 'failover', ...Object.keys(SLOW_FAULTS), `${AFTER_FREEZE}hang`];
+const parts = positionals.length > 0 ? positionals : allParts;
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fleet-recovery-'));
 try {
   const { checkout, hosts, minutes } = options;

@@ -1,6 +1,7 @@
 /**
  * The footprint of `ringwatch start`, with its defaults and with `--single`. The argument `agent` compares
- * the agent with node exporter instead, or with the agent of the built checkout in `--release`.
+ * the agent with node exporter instead. `--release` compares the default start, or the agent, with that of a
+ * built checkout.
  *
  * 1. Each system has a new folder, this machine as its only host, and the built-in rules. All its processes
  *    count, including the launcher. Both run on this Node, without a compile cache.
@@ -8,7 +9,7 @@
  * 3. The systems start one after another, and then idle side by side. Idle CPU is that of each system's
  *    second minute, and memory is the mean of that minute.
  *
- * usage: npm run bench -- memory [agent [--release ABSOLUTE_PATH [--seconds 30]]] [--rounds N]
+ * usage: npm run bench -- memory [agent [--seconds 30]] [--release ABSOLUTE_PATH] [--rounds N]
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -59,7 +60,7 @@ function sumOver(launcher: number, valueOf: (pid: number) => number): number {
 }
 
 /** Resolves at the first query result. */
-async function startSystem(...startFlags: string[]): Promise<Started> {
+async function startSystem(checkout: string, ...startFlags: string[]): Promise<Started> {
   const data = mkdtempSync(join(scratch, 'data-'));
   const args = [
     'start',
@@ -71,7 +72,7 @@ async function startSystem(...startFlags: string[]): Promise<Started> {
     ...startFlags,
   ];
   const secondMinute = delay(MINUTE_MS);
-  const child = spawn(process.execPath, [join(ROOT, 'apps/cli/bundle/main.js'), ...args], {
+  const child = spawn(process.execPath, [join(checkout, 'apps/cli/bundle/main.js'), ...args], {
     env: userEnvironment(),
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -115,22 +116,39 @@ function print(name: string, values: readonly number[], unit: string): void {
 }
 
 async function measureSystems(): Promise<Record<string, Footprint>> {
-  const three = await startSystem();
-  const single = await startSystem('--single');
+  const three = await startSystem(ROOT);
+  const single = await startSystem(ROOT, '--single');
   const footprints = { 'three brokers': await three.footprint, '--single': await single.footprint };
   await Promise.all([three.stop(), single.stop()]);
   return footprints;
 }
 
-function measure(): Promise<object> {
-  if (positionals[0] !== 'agent') return measureSystems();
+/** The first system idles beside the second one's start, so the order alternates. */
+async function compareSystems(release: string, round: number): Promise<Record<string, Footprint>> {
+  const systems = new Map<string, Started>();
+  for (const name of round % 2 === 0 ? ['own', 'release'] : ['release', 'own'])
+    systems.set(name, await startSystem(name === 'own' ? ROOT : release));
+  const own = await (systems.get('own') as Started).footprint;
+  const other = await (systems.get('release') as Started).footprint;
+  await Promise.all(systems.values().map(({ stop }) => stop()));
+  const ratio = {
+    memory: own.memory / other.memory,
+    idle: own.idle / other.idle,
+    start: own.start / other.start,
+  };
+  return { 'three brokers': own, release: other, ratio };
+}
+
+function measure(round: number): Promise<object> {
+  if (positionals[0] !== 'agent')
+    return flags.release === undefined ? measureSystems() : compareSystems(flags.release, round);
   if (flags.release === undefined) return measureFootprints();
   return compareWithRelease(flags.release, Number(flags.seconds));
 }
 
 try {
   const rounds: Record<string, object>[] = [];
-  while (rounds.length < Number(flags.rounds)) rounds.push({ ...(await measure()) });
+  while (rounds.length < Number(flags.rounds)) rounds.push({ ...(await measure(rounds.length)) });
   for (const subject of Object.keys(rounds[0] ?? {})) {
     for (const [figure, unit] of Object.entries(UNITS)) {
       const values = rounds.flatMap((round) => (round[subject] as Record<string, number>)[figure] ?? []);
