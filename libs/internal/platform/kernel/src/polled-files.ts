@@ -7,6 +7,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
+import { alignedDelayMs } from './cadence.ts';
 import type { Clock } from './clock.ts';
 import { toFault } from './fault.ts';
 import { silentLogger, type Logger } from './logger.ts';
@@ -81,7 +82,8 @@ export class PolledFiles<T> {
 
   #arm(): void {
     const { clock, readsOnce = false } = this.#options;
-    if (!this.#isClosed && !readsOnce) this.#cancel = clock.after(READ_EVERY_MS, () => void this.#poll());
+    if (this.#isClosed || readsOnce) return;
+    this.#cancel = clock.after(alignedDelayMs(clock, READ_EVERY_MS), () => void this.#poll());
   }
 
   async #poll(): Promise<void> {

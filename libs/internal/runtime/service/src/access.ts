@@ -27,7 +27,7 @@ import {
   type Need,
   type OidcGrant,
 } from '@ringwatch/access';
-import { assert, Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { alignedDelayMs, assert, Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { PolledFiles } from '@ringwatch/kernel/system';
 import { AccessLog, type LoggedClient } from './access-log.ts';
 import { readAccount } from './account-sign-in.ts';
@@ -377,7 +377,8 @@ export class Access {
   }
 
   #scheduleRecheck(): void {
-    this.#cancel = this.#options.clock.after(RECHECK_INTERVAL_MS, () => {
+    const { clock } = this.#options;
+    this.#cancel = clock.after(alignedDelayMs(clock, RECHECK_INTERVAL_MS), () => {
       this.#age.update();
       void this.#recheckStreams();
       this.#scheduleRecheck();

@@ -1,5 +1,5 @@
 /** V8 collects a heap when it grows. The garbage of a mass deletion would therefore stay for a long time. */
-import type { Clock } from '@ringwatch/kernel';
+import { alignedDelayMs, type Clock } from '@ringwatch/kernel';
 
 const SAMPLE_MS = 5_000;
 const FREED_BYTES_MIN = 16 * 1024 * 1024;
@@ -19,7 +19,7 @@ export function watchShrinking(clock: Clock, readBytes: () => number, onShrunk: 
     const isDue = isWorthIt && bytes >= 0.99 * previous;
     peak = isDue ? bytes : Math.max(peak, bytes);
     previous = bytes;
-    stop = clock.after(SAMPLE_MS, sample);
+    stop = clock.after(alignedDelayMs(clock, SAMPLE_MS), sample);
     if (isDue) onShrunk();
   };
   let stop = clock.after(SAMPLE_MS, sample);

@@ -8,7 +8,15 @@
  *
  * Tested by clock-guard.spec.ts.
  */
-import { Fault, GuardedClock, isPlausibleDate, sleep, type Clock, type Logger } from '@ringwatch/kernel';
+import {
+  alignedDelayMs,
+  Fault,
+  GuardedClock,
+  isPlausibleDate,
+  sleep,
+  type Clock,
+  type Logger,
+} from '@ringwatch/kernel';
 import type { PeerTime, TimeExchange } from '../membership/greeting-protocol.ts';
 import { hasClockFile, readClockFile, writeClockFile } from './clock-file.ts';
 
@@ -115,7 +123,7 @@ export class ClockGuard implements TimeExchange {
     while (!signal.aborted) {
       const hasChanged = (this.clock.hold?.aheadMs ?? 0) !== this.#savedAheadMs;
       if (hasChanged || Math.abs(clock.nowMs() - this.#savedWallMs) >= SAVE_EVERY_MS) await this.#save();
-      await sleep(clock, CHECK_EVERY_MS, signal);
+      await sleep(clock, alignedDelayMs(clock, CHECK_EVERY_MS), signal);
     }
   }
 

@@ -7,7 +7,7 @@
  */
 import type { ControlState } from '@ringwatch/cluster';
 import type { HistoryPage, HistoryRequest } from '@ringwatch/contracts';
-import { Fault, wallMsOf, type Clock, type Logger } from '@ringwatch/kernel';
+import { alignedDelayMs, Fault, wallMsOf, type Clock, type Logger } from '@ringwatch/kernel';
 import type { EmbeddedPartitions } from '@ringwatch/metrics-store';
 import type { SealedStore } from '@ringwatch/sealing';
 import type { PartitionHistory } from '../hosting/partition-history.ts';
@@ -206,7 +206,8 @@ export class HistoryMover implements PartitionHistory {
       this.#running = undefined;
       this.#checkAfter(0);
     });
-    this.#checkAfter(isWaiting && this.#running === undefined ? CHECK_EVERY_MS.busy : CHECK_EVERY_MS.idle);
+    const isBusy = isWaiting && this.#running === undefined;
+    this.#checkAfter(isBusy ? CHECK_EVERY_MS.busy : alignedDelayMs(clock, CHECK_EVERY_MS.idle));
   }
 
   /** Starts the repair of one partition, if any is due. */

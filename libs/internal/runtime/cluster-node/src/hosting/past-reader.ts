@@ -2,7 +2,7 @@
  * Completes the pasts of hosts whose stored reports did not pass through the partition's state: after an
  * upgrade, a lost log or an adoption of blocks. Each replica reads its own store, in the background.
  */
-import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { alignedDelayMs, Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { HostRecord } from '@ringwatch/partition';
 import type { PartitionReplica } from '@ringwatch/replica';
 import type { ReplicaSet } from './replica-set.ts';
@@ -65,7 +65,7 @@ export class PastReader {
 
   #schedule(): void {
     const { clock, partitions, isReady } = this.options;
-    this.#cancel = clock.after(READ_EVERY_MS, () => {
+    this.#cancel = clock.after(alignedDelayMs(clock, READ_EVERY_MS), () => {
       for (const [partition, { hasCaughtUp }] of isReady() ? partitions.local : [])
         if (hasCaughtUp) void this.awaitFirstPass(partition).then(() => this.#read(partition));
       this.#schedule();

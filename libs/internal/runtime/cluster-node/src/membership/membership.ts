@@ -115,15 +115,33 @@ export async function openMembership(options: MembershipOptions): Promise<Member
   // A new cluster starts at the lowest version of its bootstrap members.
   const version = member.holdsVersion ? CLUSTER_VERSION_MIN : member.version;
   const founder = new Bootstrapper({ ...member, version }, { expect: size, partitions });
-  const own: { founded?: Greeting; others?: OtherBrokers; control?: Control; guard?: RollbackGuard } = {};
+  const own: {
+    founded?: Greeting & { founding: InitialCluster };
+    others?: OtherBrokers;
+    control?: Control;
+    guard?: RollbackGuard;
+  } = {};
   const greet = (asker: GreetingRequest): Greeting => {
     if (own.founded === undefined) return founder.greeting;
     const yours = own.control?.numberOf(asker);
-    if (asker.clusterId === own.founded.founding?.clusterId && yours !== 0) own.others?.asked(asker);
+    const isOwnCluster = asker.clusterId === own.founded.founding.clusterId;
+    if (isOwnCluster && yours !== 0) own.others?.asked(asker);
     const yourGeneration = own.others?.generationOf(asker.member.id);
     const guardedMs = own.others?.timeExchange?.guardedMs;
     const readsEmbedded = own.others?.readsEmbedded;
-    return { ...own.founded, yours, yourGeneration, timeMs: clock.nowMs(), guardedMs, readsEmbedded };
+    // A member has the first members and their replicas, which would be most of each heartbeat.
+    const founding = isOwnCluster
+      ? { ...own.founded.founding, members: [], replicas: [] }
+      : own.founded.founding;
+    return {
+      ...own.founded,
+      founding,
+      yours,
+      yourGeneration,
+      timeMs: clock.nowMs(),
+      guardedMs,
+      readsEmbedded,
+    };
   };
   const propose = async (proposal: Proposal): Promise<void> => {
     if (own.control === undefined) throw new Fault('unavailable', 'this broker is starting');

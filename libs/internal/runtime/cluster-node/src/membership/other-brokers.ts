@@ -14,7 +14,7 @@ import type {
   MemberAddresses,
   MemberProfile,
 } from '@ringwatch/cluster';
-import type { Clock } from '@ringwatch/kernel';
+import { alignedDelayMs, type Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { nameIn } from './cluster-file.ts';
 import type {
@@ -362,7 +362,7 @@ export class OtherBrokers {
 
   async #sendHeartbeats(): Promise<void> {
     const { clock } = this.options;
-    const dueMs = clock.monotonicMs() + HEARTBEAT_EVERY_MS;
+    const dueMs = clock.monotonicMs() + alignedDelayMs(clock, HEARTBEAT_EVERY_MS);
     await this.greetAll();
     // A silent member must not delay the heartbeats to the others.
     const delayMs = Math.max(0, dueMs - clock.monotonicMs());

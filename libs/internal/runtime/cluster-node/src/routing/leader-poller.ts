@@ -5,7 +5,7 @@
  */
 import { Metadata } from '@grpc/grpc-js';
 import type { GetLeadershipReply, GetLeadersReply, MemberAddresses } from '@ringwatch/contracts';
-import type { Clock } from '@ringwatch/kernel';
+import { alignedDelayMs, type Clock } from '@ringwatch/kernel';
 import type { PartitionDirectory, PartitionDirectoryOptions } from './partition-directory.ts';
 import type { PeerChannels } from './peer-channels.ts';
 
@@ -28,7 +28,8 @@ export class LeaderPoller {
   constructor(private readonly options: LeaderPollerOptions) {}
 
   start(): void {
-    this.#cancel = this.options.clock.after(POLL_EVERY_MS, () => this.start());
+    const { clock } = this.options;
+    this.#cancel = clock.after(alignedDelayMs(clock, POLL_EVERY_MS), () => this.start());
     if (this.#isPartial) this.#poll();
   }
 

@@ -25,6 +25,8 @@ interface RegisteredMetric {
 /** Keeps a process below the default quota of 100 new schemas per host and hour. */
 const SCHEMA_CHANGE_EVERY_MS = 60_000;
 
+const declaredKeysOf = new WeakMap<RegisteredMetric, readonly string[]>();
+
 export class RegistrySampler {
   #schema: Schema | undefined;
   #fixedKeys: readonly string[] | undefined;
@@ -58,7 +60,8 @@ export class RegistrySampler {
 async function sampleMetric(metric: RegisteredMetric, samples: Map<string, number>): Promise<void> {
   const collected = await metric.get().catch(() => undefined);
   const isGauge = metric.type === 'gauge';
-  for (const key of declaredKeys(metric)) samples.set(key, isGauge || !collected ? Number.NaN : 0);
+  for (const key of declaredKeysOf.getOrInsertComputed(metric, declaredKeys))
+    samples.set(key, isGauge || !collected ? Number.NaN : 0);
   for (const { metricName = metric.name, labels, value } of collected?.values ?? []) {
     const key = keyOf(metricName, labels);
     const known = samples.get(key) ?? Number.NaN;

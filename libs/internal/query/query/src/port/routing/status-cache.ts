@@ -1,5 +1,5 @@
 /** The last known status of the partitions of other brokers, for views that must not wait for a peer. */
-import { sleep, type Clock } from '@ringwatch/kernel';
+import { alignedDelayMs, sleep, type Clock } from '@ringwatch/kernel';
 import type { PartitionReader } from '../partition-reader.ts';
 import type { PartitionStatus } from '../status-batch.ts';
 
@@ -26,7 +26,7 @@ export class StatusCache {
   /** Refreshes the statuses now and periodically, until {@link close}. */
   start(): void {
     void this.#read(this.remote().filter((partition) => !this.#pending.has(partition)));
-    this.#cancel = this.clock.after(REFRESH_MS, () => this.start());
+    this.#cancel = this.clock.after(alignedDelayMs(this.clock, REFRESH_MS), () => this.start());
   }
 
   close(): void {
