@@ -59,7 +59,7 @@ export async function serve(subject: Subject, stage: string, deployment: Deploym
   };
   await check();
   if (deployment.isConverting) await convert(subject, broker).then(check);
-  // The gateway rotates its queries, and a broker loads its head after the first.
+  // The gateway of release 0.5.0 rotates its queries, and a broker loads its head after the first.
   for (let i = 1; i < brokers.length; i++) await countStoredReports(endpoint, history);
   if (!deployment.isConverting) await Promise.all(brokers.map((one) => system.settle(one)));
   return {

@@ -30,7 +30,7 @@ const CHART = 'avg by (mode) (rate(cpu_seconds_total{mode="idle"}[1m]))';
 export async function addTimedRules({ configSync, prometheusUrl }: RunningFleet): Promise<void> {
   const rule = { expression: 'avg(load1) < 0', severity: 'info', intervalMs: 1_000 };
   await configure(configSync, `alert-rules/${RULE}`, rule);
-  await configure(configSync, 'alert-rules/FleetLoad', RECORDING);
+  await configure(configSync, 'alert-rules/FleetLoad', { ...RECORDING, severity: 'info' });
   await until('the first evaluation', async () =>
     (await listRules(prometheusUrl)).some(({ name, health }) => name === RULE && health === 'ok'),
   );
