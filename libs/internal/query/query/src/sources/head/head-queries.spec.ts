@@ -176,6 +176,21 @@ test('a short head serves recent queries, and loads older samples after their fi
   expect(scans()).toHaveLength(afterLoad);
 });
 
+test.each([true, false])('a change of labels also ends the imported twin (head: %s)', async (hasHead) => {
+  const { bench, values, warmUp, write } = open('local', hasHead);
+  const report = (role: string) =>
+    bench.submit({ ...reportOf('a', bench.now, { load: 5 }, { role }), intervalMs: 60_000 });
+  await report('old');
+  await write([{ __name__: 'load', instance: 'a', job: 'ringwatch', role: 'old' }]);
+  for (let i = 0; i < 2; i++) {
+    await bench.advance(5);
+    await report('new');
+  }
+  await warmUp();
+  await warmUp();
+  expect(await values('load')).toEqual([5]);
+});
+
 test('an idle thread stops, and the next query has the samples that arrived meanwhile', async () => {
   const { bench, thread, values, warmUp, write } = open();
   await write(pods(1));

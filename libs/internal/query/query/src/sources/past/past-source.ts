@@ -89,7 +89,9 @@ async function lacksStoredUp(read: SourceRead<SeriesRequest>): Promise<boolean> 
 function selectApart(read: SourceRead<SeriesRequest>, relabelled: readonly Past[]): BatchStream[] {
   const { request } = read;
   const rollups = request.rollups && { use: request.rollups.use };
-  const own = { ...request, ...toAnyLabels(request, relabelled), rollups, needsStoredKeys: true };
+  // The newest sample before an instant would not show that a series with earlier labels has ended.
+  const everySample = { rollups, firstInstantMs: undefined, needsStoredKeys: true };
+  const own = { ...request, ...toAnyLabels(request, relabelled), ...everySample };
   return [read.selectWrapped({ ...request, exceptReportsOf: own.hostIds }), read.selectWrapped(own, {})];
 }
 
