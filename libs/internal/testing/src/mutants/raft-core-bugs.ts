@@ -56,7 +56,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '9',
     title: 'a leader serves reads without confirming its leadership',
     why: 'A deposed leader serves stale data. etcd #741, Consul, Xraft #40.',
-    expected: { violation: /a read that began after \d+ was committed was served at/, seed: 22 },
+    expected: { violation: /a read that began after \d+ was committed was served at/, seed: 26 },
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
@@ -111,7 +111,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '20',
     title: 'a stale append truncates later entries',
     why: 'Acknowledged entries disappear temporarily. PySyncObj #166, RaftOS #25, WRaft #118.',
-    expected: { violation: /which is not durable on a majority/ },
+    expected: { violation: /which is not durable on a majority/, seed: 2 },
     edits: [
       {
         file: 'libs/raft/src/log.ts',

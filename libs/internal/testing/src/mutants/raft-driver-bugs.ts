@@ -44,7 +44,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: '14',
     title: 'a snapshot records the index at which it was requested, not that of its state',
     why: 'Entries in between are applied once more after a restart. etcd #13766.',
-    expected: { violation: /has a different state at/, seed: 3 },
+    expected: { violation: /has a different state at/, seed: 4 },
     edits: [
       {
         file: 'libs/raft-node/src/group/snapshot-taker.ts',
@@ -84,7 +84,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: '22',
     title: 'corruption in the middle of the log is treated as a torn write',
     why: 'The log is truncated there, and later committed entries are lost. PAR, FAST 2018.',
-    expected: { violation: /has lost entry \d+ of term \d+, which it acknowledged/ },
+    expected: { violation: /has lost entry \d+ of term \d+, which it acknowledged/, seed: 6 },
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal-replay.ts',
@@ -123,7 +123,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: 'no-pre-vote',
     title: 'a node campaigns without a pre-vote',
     why: 'An isolated node returns with a higher term and deposes a healthy leader.',
-    expected: { violation: /changed the term of group \d+ when it rejoined/, seed: 38 },
+    expected: { violation: /changed the term of group \d+ when it rejoined/, seed: 41 },
     edits: [
       {
         file: 'libs/raft-node/src/group/group-options.ts',
