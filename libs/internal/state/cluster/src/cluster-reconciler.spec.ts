@@ -1,10 +1,11 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { confStateOf } from '@ringwatch/raft';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ClusterReconciler } from './cluster-reconciler.ts';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState } from './control-state.ts';
 import { foundedState, profileOf } from './fake.ts';
+import type { MovedGroup } from './group-moves.ts';
 
 const OFFLINE_MS = 8_000;
 
@@ -73,4 +74,36 @@ test('a member announces its name once', async () => {
   await reconciler.turn();
   expect(state.appliedIndex).toBe(1);
   expect(new ControlState(state.snapshot()).members.get('b2')?.name).toBe('broker-2');
+});
+
+test.each([
+  { voters: [1, 2, 3], isQueried: false },
+  { voters: [1, 2], isQueried: true },
+])('a pass over the voters $voters queries the Raft thread: $isQueried', async ({ voters, isQueried }) => {
+  const state = foundedState(['b1', 'b2', 'b3'], 1);
+  const status = vi.fn<MovedGroup['status']>().mockRejectedValue(new Error('no status'));
+  const group = {
+    isLeader: true,
+    lead: 1,
+    term: 1,
+    members: confStateOf(voters, voters.includes(3) ? [] : [3]),
+    status,
+    changeMembers: () => Promise.resolve(),
+    transferLeadership: () => Promise.resolve(),
+    readIndex: () => Promise.resolve(),
+  };
+  const reconciler = new ClusterReconciler({
+    member: profileOf('b1'),
+    control: {
+      state,
+      group: { ...group, isLeader: false },
+      timeMs: () => 0,
+      propose: () => Promise.resolve(),
+    },
+    partitions: new Map([[0, group]]),
+    sights: () => new Map(),
+    clock: new FakeClock(),
+  });
+  await reconciler.turn().catch(() => undefined);
+  expect(status.mock.calls.length > 0).toBe(isQueried);
 });

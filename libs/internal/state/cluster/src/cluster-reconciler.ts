@@ -110,11 +110,14 @@ export class ClusterReconciler {
       if (!open.has(partition)) this.#leadsSinceMs.delete(partition);
     if (control.state.copies?.isFullyReplicated === false || control.state.hasRestoredBlocks)
       return this.#moveConcurrently(groups);
-    // An unresponsive group must not block the others.
-    const behind = groups.map(([, group]) => membersBehind(group, this.options).catch(() => []));
-    const busy = new Set((await Promise.all(behind)).flat());
+    const readLagging = async (): Promise<NodeId[]> => {
+      // An unresponsive group must not block the others.
+      const behind = groups.map(([, group]) => membersBehind(group, this.options).catch(() => []));
+      return (await Promise.all(behind)).flat();
+    };
+    let lagging: Promise<NodeId[]> | undefined;
     for (const [partition, group] of groups) {
-      const step = await this.#move(partition, group, busy);
+      const step = await this.#move(partition, group, { findLagging: () => (lagging ??= readLagging()) });
       // The next partition waits until this partition's new member has caught up.
       if (step === 'wait' || step === 'lead') return;
     }
@@ -126,17 +129,16 @@ export class ClusterReconciler {
       if (this.#moving.has(partition)) continue;
       this.#moving.add(partition);
       const done = (): void => void this.#moving.delete(partition);
-      this.#move(partition, group, new Set()).then(done, done);
+      this.#move(partition, group, {}).then(done, done);
     }
   }
 
   /** Performs a group's steps until it has converged or must wait. */
-  async #move(partition: number, group: MovedGroup, busy: ReadonlySet<NodeId>): ReturnType<typeof moveGroup> {
+  async #move(partition: number, group: MovedGroup, extra: MoveOptions): ReturnType<typeof moveGroup> {
     const mover = new PartitionMover(this.options.control, partition, group);
     for (;;) {
       const keepsLeader = !this.#hasLedForHoldDown(partition, group) && !this.#isInMaintenance;
-      const unfit = new Set([...busy, ...(this.options.busy ?? [])]);
-      const options = { ...this.options, busy: unfit, keepsLeader };
+      const options = { ...this.options, ...extra, keepsLeader };
       const step = await mover.step(options);
       if (step === undefined && group.isLeader) await mover.report();
       if (step === undefined || step === 'wait' || step === 'lead') return step;

@@ -46,6 +46,8 @@ export interface MoveOptions {
   readonly lagMax?: number;
   /** Members that currently get neither a vote nor leadership. */
   readonly busy?: ReadonlySet<NodeId>;
+  /** Returns further such members. It queries the Raft thread, so a converged group does not call it. */
+  readonly findLagging?: () => Promise<readonly NodeId[]>;
   /**
    * If true (default), a leader that remains a voter keeps leading. Otherwise the first wanted voter leads.
    */
@@ -75,13 +77,14 @@ export async function moveGroup(
   group: MovedGroup,
   wanted: readonly NodeId[],
   all: readonly NodeId[],
-  { lagMax = LAG_MAX, busy = NONE, keepsLeader = true }: MoveOptions = {},
+  { lagMax = LAG_MAX, busy: unfit = NONE, findLagging, keepsLeader = true }: MoveOptions = {},
 ): Promise<MoveStep['kind'] | undefined> {
   const { members, lead: leader } = group;
   if (!group.isLeader || members === undefined || wanted.length === 0) return undefined;
   const following = all.filter((id) => !wanted.includes(id));
   const isLed = keepsLeader || wanted[0] === leader;
   if (isLed && isSame(members.voters, wanted) && isSame(members.learners, following)) return undefined;
+  const busy = unfit.union(new Set(await findLagging?.()));
   const status = await group.status();
   const isCaughtUp = (id: NodeId): boolean => !busy.has(id) && isCaughtUpIn(status, id, lagMax);
   const order =

@@ -2,7 +2,7 @@
  * Runs on every broker, and evaluates the rules while that broker leads the control group. See
  * docs/internals/rule-evaluation.md. Tested by rule-evaluator.spec.ts and simulation.spec.ts.
  */
-import { sleep, toFault } from '@ringwatch/kernel';
+import { alignedDelayMs, sleep, toFault } from '@ringwatch/kernel';
 import { stateOf, type Alert, type Alerts } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 import {
@@ -70,8 +70,9 @@ export class RuleEvaluator {
     while (!signal.aborted) {
       if (!this.isEvaluating) await this.#takeOver();
       const waitMs = this.isEvaluating ? this.#term?.tick() : undefined;
-      const boundedMs = Math.min(Math.max(waitMs ?? Infinity, TICK_MS_MIN), TICK_MS_MAX);
-      await sleep(this.options.clock, boundedMs, signal);
+      const { clock } = this.options;
+      const boundedMs = Math.min(waitMs ?? Infinity, alignedDelayMs(clock, TICK_MS_MAX));
+      await sleep(clock, Math.max(boundedMs, TICK_MS_MIN), signal);
     }
   }
 
