@@ -111,7 +111,7 @@ export class BrokerPool {
       const limits = attemptLimits({ deadlineMs, signal }, endMs - startMs, hasFallback);
       const isLastResort = declined.has(link) || link.backOffMs > 0 || !this.#hasSpare(tried);
       const mayDecline = rpc.scout !== undefined && !isLastResort;
-      const outcome = await link.attempt(mayDecline ? declinable(rpc) : rpc, limits);
+      const outcome = await link.attempt(this.#markChoice(rpc, mayDecline), limits);
       if (mayDecline && isDeclined(outcome)) {
         declined.add(link);
         if (isFirst) tried.delete(link);
@@ -152,6 +152,12 @@ export class BrokerPool {
   close(): void {
     this.#isClosed = true;
     for (const link of this.#links) link.close();
+  }
+
+  /** The field stays absent if the pool has only one broker, which then keeps its head for longer. */
+  #markChoice<R>(rpc: Rpc<R>, mayDecline: boolean): Rpc<R> {
+    if (rpc.scout === undefined || this.#links.length === 1) return rpc;
+    return { ...rpc, request: { ...rpc.request, mayDecline } };
   }
 
   #learnFrom<R>(link: BrokerLink, rpc: Rpc<R>, outcome: R | Fault): void {
@@ -227,10 +233,6 @@ export class BrokerPool {
     const retryAfterMs = Math.min(...this.#links.map(({ breaker }) => breaker.waitMs));
     return new Fault('unavailable', 'no healthy broker', { reason: 'no_healthy_broker', retryAfterMs });
   }
-}
-
-function declinable<R>(rpc: Rpc<R>): Rpc<R> {
-  return { ...rpc, request: { ...rpc.request, mayDecline: true } };
 }
 
 /** The lowest rank is the first choice. */

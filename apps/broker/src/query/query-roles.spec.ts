@@ -108,15 +108,23 @@ class Model {
     });
   }
 
-  async run(): Promise<void> {
+  async run(events = EVENTS): Promise<void> {
     for (const broker of this.brokers) broker.start();
-    for (let i = 0; i < EVENTS; i++) {
-      await this.#settle();
+    await this.#settle();
+    for (let i = 0; i < events; i++) {
       const event = randomBelow(this.random, 3);
       if (event === 0) await this.#failOver();
       else if (event === 1) this.leader = 1 + randomBelow(this.random, 3);
       else await this.#query(60);
+      await this.#settle();
     }
+  }
+
+  /** Overloads all brokers. @returns whether the reserve has its head a minute later. */
+  async keepsHeadAfterBurst(): Promise<boolean> {
+    expect(await this.#query(60)).toEqual([1, 2, 3]);
+    await this.clock.advance(60_000);
+    return this.brokers[2]!.hasHead;
   }
 
   async #settle(): Promise<void> {
@@ -155,6 +163,13 @@ class Model {
 test.each(SEEDS)('queries use the primary, then the standby, and a reserve has no head (seed %i)', (seed) =>
   expect(new Model(seed).run()).resolves.toBeUndefined(),
 );
+
+test('a reserve drops its head soon after one burst, but keeps it if bursts recur', async () => {
+  const model = new Model(1);
+  await model.run(0);
+  expect(await model.keepsHeadAfterBurst()).toBe(false);
+  expect(await model.keepsHeadAfterBurst()).toBe(true);
+});
 
 test.each<[Bug, RegExp]>([
   ['the pool ignores the delays', /servers during the election/],

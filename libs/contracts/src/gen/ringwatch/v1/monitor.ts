@@ -305,7 +305,8 @@ export interface QueryRequest {
     | undefined;
   /**
    * True if the caller can query another broker instead. A broker that is slow, still loads its head or leaves
-   * queries to another broker then fails with UNAVAILABLE and the reason "declined".
+   * queries to another broker then fails with UNAVAILABLE and the reason "declined". False if the caller has
+   * other brokers, but needs this one now.
    */
   readonly mayDecline?:
     | boolean

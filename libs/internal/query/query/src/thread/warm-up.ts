@@ -28,6 +28,10 @@ const ROLE_POLL_MS = 1_000;
 const LEADERLESS_MS = 10_000;
 /** A standby shortens its head, and a reserve drops it, this long after the last query. */
 const IDLE_MS = 600_000;
+/** A reserve whose caller prefers other brokers, and has only retried here, drops its head sooner. */
+const FALLBACK_IDLE_MS = 20_000;
+/** It does so only once in this time, so that recurring bursts do not load the head again and again. */
+const EARLY_DROP_EVERY_MS = 3_600_000;
 /** A slow broker is also slow to decline, so its callers return least often. */
 const RETRY_AFTER_MS = { standby: 500, cold: 1_000, reserve: 5_000, slow: 10_000 };
 
@@ -36,6 +40,9 @@ export class WarmUp {
   #isReplaying = true;
   #loadsHead = true;
   #hasHead = false;
+  /** Whether the caller of the last accepted query has other brokers too. */
+  #isFallback = false;
+  #droppedEarlyMs = -Infinity;
 
   constructor(private readonly options: WarmUpOptions) {}
 
@@ -53,7 +60,11 @@ export class WarmUp {
 
   /** @throws {Fault} `unavailable`, reason `declined`, if the caller should query another broker. */
   admit({ mayDecline }: { readonly mayDecline?: boolean | undefined }): void {
-    if (mayDecline !== true) return;
+    if (mayDecline === true) this.#declineUnlessPrimary();
+    this.#isFallback = mayDecline !== undefined;
+  }
+
+  #declineUnlessPrimary(): void {
     const role = this.#currentRole();
     const { coldness } = this;
     if (this.options.isSlow()) throw declined('far slower than its peers', RETRY_AFTER_MS.slow);
@@ -96,13 +107,22 @@ export class WarmUp {
   async #followRole(): Promise<void> {
     const { thread } = this.options;
     const role = this.#currentRole();
-    if (role === 'reserve') {
-      const hasStopped = thread.stopIfIdle(IDLE_MS);
-      if (hasStopped) this.#hasHead = false;
-    } else if (this.#loadsHead && !this.#hasHead) {
+    if (role === 'reserve') this.#dropIdleHead();
+    else if (this.#loadsHead && !this.#hasHead) {
       await thread.loadHead(role === 'standby' ? IDLE_MS : undefined);
       this.#hasHead = true;
     } else if (role === 'standby') thread.shortenIfIdle(IDLE_MS);
+  }
+
+  #dropIdleHead(): void {
+    const { thread, clock } = this.options;
+    const nowMs = clock.monotonicMs();
+    const isEarly = this.#isFallback && nowMs - this.#droppedEarlyMs >= EARLY_DROP_EVERY_MS;
+    const hasStopped = thread.stopIfIdle(isEarly ? FALLBACK_IDLE_MS : IDLE_MS);
+    if (!hasStopped) return;
+    if (isEarly) this.#droppedEarlyMs = nowMs;
+    this.#isFallback = false;
+    this.#hasHead = false;
   }
 }
 
