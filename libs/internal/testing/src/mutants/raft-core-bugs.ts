@@ -82,7 +82,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '11',
     title: 'responses to earlier heartbeats confirm later reads',
     why: 'They prove leadership before the read arrived, not after. etcd #20418, #21399.',
-    expected: { violation: /a read that began after \d+ was committed was served at/, seed: 144 },
+    expected: { violation: /a read that began after \d+ was committed was served at/, seed: 192 },
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
@@ -111,7 +111,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '20',
     title: 'a stale append truncates later entries',
     why: 'Acknowledged entries disappear temporarily. PySyncObj #166, RaftOS #25, WRaft #118.',
-    expected: { violation: /which is not durable on a majority/, seed: 2 },
+    expected: { violation: /which is not durable on a majority/, seed: 6 },
     edits: [
       {
         file: 'libs/raft/src/log.ts',

@@ -19,7 +19,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     id: '13',
     title: 'term, vote and commit index become durable before the entries that came with them',
     why: 'After a crash in between the log ends before its commit index. etcd #8455, #11888, #13929.',
-    expected: { violation: /cannot commit index \d+: the log ends at/ },
+    expected: { violation: /cannot commit index \d+: the log ends at/, seed: 20 },
     edits: [
       {
         file: 'libs/raft-node/src/group/group-writer.ts',
