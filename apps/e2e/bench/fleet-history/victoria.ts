@@ -19,8 +19,11 @@ const FLAGS = [
   `-search.maxQueueDuration=${QUERY_TIMEOUT_MS}ms`,
 ];
 const IDLE_TIMEOUT_MS = 1_200_000;
-/** A line of the text import may have 10 MB. */
-const LINE_SAMPLES = 100_000;
+/**
+ * A line stays below the 64 KiB that the text import reads at once. The unread part of a longer line can fill
+ * the reader's buffer exactly, which fails the import with "no forward progress made".
+ */
+const LINE_SAMPLES = 1_000;
 
 export async function openVictoria(history: History, folder: string): Promise<Peer> {
   await buildOnce(folder, (partial) => load(history, partial));
