@@ -62,6 +62,11 @@ test('the CLI finds a secured system from its folder, unless others can write th
   chmodSync(data, 0o755);
 });
 
+test('the start and health warn of a Redis without persistence', async () => {
+  await expect.poll(() => shell.output, SOON).toMatch(/warning: .*set appendonly yes/);
+  expect(await shell.run('health', '--strict')).toMatchObject(outcome(1, 'set appendonly yes'));
+});
+
 test('reload applies the rule files, and names a mistake', async () => {
   writeFileSync(join(shell.folder, 'rules.yml'), 'groups: [{name: own, rules: [{alert: A, expr: "up =="}]}]');
   expect(await shell.run('reload')).toMatchObject(outcome(1, 'rules.yml:1'));
