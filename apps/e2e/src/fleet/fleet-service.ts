@@ -30,7 +30,8 @@ const CHART = 'avg by (mode) (rate(cpu_seconds_total{mode="idle"}[1m]))';
 export async function addTimedRules({ configSync, prometheusUrl }: RunningFleet): Promise<void> {
   const rule = { expression: 'avg(load1) < 0', severity: 'info', intervalMs: 1_000 };
   await configure(configSync, `alert-rules/${RULE}`, rule);
-  await configure(configSync, 'alert-rules/FleetLoad', { ...RECORDING, severity: 'info' });
+  // The rules of one group share their evaluation time, which would shift a late sample.
+  await configure(configSync, 'alert-rules/FleetLoad', { ...RECORDING, group: 'fleet', severity: 'info' });
   await until('the first evaluation', async () =>
     (await listRules(prometheusUrl)).some(({ name, health }) => name === RULE && health === 'ok'),
   );

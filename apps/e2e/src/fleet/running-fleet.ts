@@ -107,7 +107,7 @@ export class RunningFleet {
     this.cluster = await BrokerCluster.start(BROKERS, folder, [consul], { main: mainOf('broker'), under });
     await Promise.all(this.cluster.brokers.map(ready));
     const brokers = this.#addresses.map((address) => `--brokers=${address}`);
-    this.gateway = await start('visualization-gateway', brokers);
+    this.gateway = await start('visualization-gateway', [...brokers, consul]);
   }
 
   get #addresses(): string[] {
