@@ -176,7 +176,7 @@ try {
   await settled(brokers[0] as ChildApp, brokers.length);
   // The hosts were offline during the backfill.
   await until('the end of all alerts', async () =>
-    (await listRules(fleet.prometheusUrl)).every(({ alerts = [] }) =>
+    (await listRules(fleet.prometheusUrl)).every(({ alerts }) =>
       alerts.every(({ state }) => state !== 'firing'),
     ),
   );

@@ -19,6 +19,9 @@ export interface ApiRule {
   }[];
 }
 
+/** A recording rule has no `alerts`. */
+type ListedRule = Omit<ApiRule, 'alerts'> & Partial<Pick<ApiRule, 'alerts'>>;
+
 interface Change {
   readonly state: string;
   /** The time of the first evaluation that had the state. */
@@ -30,8 +33,8 @@ async function dataOf<T>(url: string): Promise<T> {
 }
 
 export async function listRules(api: string): Promise<ApiRule[]> {
-  const { groups } = await dataOf<{ groups: { rules: ApiRule[] }[] }>(`${api}/api/v1/rules`);
-  return groups.flatMap(({ rules }) => rules);
+  const { groups } = await dataOf<{ groups: { rules: ListedRule[] }[] }>(`${api}/api/v1/rules`);
+  return groups.flatMap(({ rules }) => rules.map((rule) => ({ ...rule, alerts: rule.alerts ?? [] })));
 }
 
 export class AlertHistory {

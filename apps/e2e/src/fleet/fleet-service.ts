@@ -123,7 +123,7 @@ class Observer {
   async #readRules(): Promise<void> {
     // The listing fails while no broker leads the evaluation.
     const rules = await listRules(this.#fleet.prometheusUrl).catch(() => []);
-    for (const { name, health, lastEvaluation, alerts = [] } of rules) {
+    for (const { name, health, lastEvaluation, alerts } of rules) {
       if (name === RULE && health === 'ok') this.#evaluationsMs.add(Date.parse(lastEvaluation));
       for (const { labels } of alerts.filter(({ state }) => state === 'firing'))
         this.#alerts.add([name, labels['broker'], labels['resource']].join(' ').trim());
