@@ -1,11 +1,14 @@
-/** Reads the state of the deployed processes over HTTP. */
+/** Reads the state of the deployed processes. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { Agent, get } from 'node:https';
 import { text } from 'node:stream/consumers';
+import { BrokerQueries } from '@ringwatch/broker-client';
 import type { Cluster } from '@ringwatch/contracts';
+import { systemClock } from '@ringwatch/kernel/system';
+import { tokenCredentials } from '@ringwatch/tls/grpc';
 import { CA_FILE, TOKEN_FILE } from './deployment.ts';
 import type { QueryResponse } from './judge.ts';
 import type { Lan } from './lan.ts';
@@ -24,9 +27,14 @@ interface GatewayBrokers {
   readonly queries: Readonly<Record<string, string>>;
 }
 
+function isBroker(machine: Machine): boolean {
+  return BROKERS.some((broker) => broker === machine);
+}
+
 export class Observer {
   readonly ca = readFileSync(CA_FILE, 'utf8');
   readonly token = readFileSync(TOKEN_FILE, 'utf8').trim();
+  readonly credentials = tokenCredentials({ tokenFile: TOKEN_FILE, authority: CA_FILE, clock: systemClock });
   readonly #lan: Lan;
   readonly #agent: Agent;
 
@@ -38,8 +46,7 @@ export class Observer {
 
   /** Returns the base URL of a broker or gateway. */
   urlOf(machine: Machine): string {
-    const isBroker = BROKERS.some((broker) => broker === machine);
-    return `https://${this.#lan.endpointOf(machine, isBroker ? PORTS.brokerHttp : PORTS.gateway)}`;
+    return `https://${this.#lan.endpointOf(machine, isBroker(machine) ? PORTS.brokerHttp : PORTS.gateway)}`;
   }
 
   /** @returns the body. @throws unless the status is 200. */
@@ -61,8 +68,22 @@ export class Observer {
     return this.#lan.run(machine, 'curl', '-sS', ...limit, `http://127.0.0.1:${PORTS.agent}${path}`);
   }
 
-  /** @param time Unix seconds. */
-  async query(gateway: Machine, query: string, time: number): Promise<QueryResponse> {
+  /** Queries a gateway, or the replicas of one broker. @param time Unix seconds. */
+  query(machine: Machine, query: string, time: number): Promise<QueryResponse> {
+    return isBroker(machine)
+      ? this.#queryBroker(machine, query, time)
+      : this.#queryGateway(machine, query, time);
+  }
+
+  async #queryBroker(broker: Machine, expression: string, time: number): Promise<QueryResponse> {
+    const brokers = [this.#lan.endpointOf(broker, PORTS.brokerGrpc)];
+    const client = new BrokerQueries({ brokers, credentials: this.credentials });
+    const request = { expression, startMs: time * 1_000, endMs: time * 1_000, noCache: true };
+    const response = await client.query(request).finally(() => client.close());
+    return { data: response.json() as QueryResponse['data'], warnings: response.warnings };
+  }
+
+  async #queryGateway(gateway: Machine, query: string, time: number): Promise<QueryResponse> {
     const parameters = new URLSearchParams({ query, time: String(time), nocache: '1' });
     const path = `/prometheus/api/v1/query?${parameters.toString()}`;
     return JSON.parse(await this.read(gateway, path, QUERY_TIMEOUT_MS)) as QueryResponse;

@@ -70,10 +70,10 @@ export class Probes {
     const range = { first: this.#firstSecond, last: nowSeconds() };
     let acknowledged = listReports(this.#ledger).length;
     const faulty = new Set<string>();
-    // A gateway uses the brokers in turn, so concurrent queries reach different replicas.
-    const readings = BROKERS.map(() =>
+    // A gateway uses only one broker, so each replica is also read directly.
+    const readings = [GATEWAYS[0], ...BROKERS].map((machine) =>
       eventually('a complete audit', PAUSE_MAX_MS, async () => {
-        const verdict = await this.#check(GATEWAYS[0], range);
+        const verdict = await this.#check(machine, range);
         for (const id of verdict.faulty) faulty.add(id);
       }),
     );
@@ -125,10 +125,10 @@ export class Probes {
   }
 
   /** @throws if the query fails or is marked as partial. */
-  async #check(gateway: Machine, range: RangeSeconds): Promise<Verdict> {
+  async #check(machine: Machine, range: RangeSeconds): Promise<Verdict> {
     const acknowledged = sliceLedger(this.#ledger, range);
     const response = await this.#observer.query(
-      gateway,
+      machine,
       `${METRIC}[${range.last - range.first + 1}s]`,
       range.last,
     );

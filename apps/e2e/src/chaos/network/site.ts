@@ -1,11 +1,9 @@
 /** Starts a deployment with its probes. */
 import { orderBrokers } from '@ringwatch/broker-client';
 import { partitionOf } from '@ringwatch/hash-ring';
-import { systemClock } from '@ringwatch/kernel/system';
-import { tokenCredentials } from '@ringwatch/tls/grpc';
 import { within } from '../scenario.ts';
 import { Backends } from './backends.ts';
-import { CA_FILE, Deployment, TOKEN_FILE } from './deployment.ts';
+import { Deployment } from './deployment.ts';
 import { Journal } from './journal.ts';
 import { Lan } from './lan.ts';
 import { Observer } from './observer.ts';
@@ -61,15 +59,14 @@ export async function startSite(plan: Plan): Promise<Site> {
   for (const [machine, host] of agents) deployment.names.set(machine, host);
   await deployment.generate(sections);
   await Promise.all([...GATEWAYS, ...AGENTS].map((machine) => deployment.start(machine)));
-  const probes = new Probes(journal, observer, createSenders(lan, leaders));
+  const probes = new Probes(journal, observer, createSenders(lan, leaders, observer));
   await within(SETTLED_WITHIN_MS, 'the first write', probes.start(agents));
   return { plan, lan, filter, backends, deployment, observer, journal, webhook, probes };
 }
 
 /** `direct` writes to a partition of the target, and `forwarded` to all partitions through the target. */
-function createSenders(lan: Lan, leaders: readonly string[]): Map<string, Sender> {
+function createSenders(lan: Lan, leaders: readonly string[], { credentials }: Observer): Map<string, Sender> {
   const key = findHostOn(lan, leaders, TARGET, 'direct');
-  const credentials = tokenCredentials({ tokenFile: TOKEN_FILE, authority: CA_FILE, clock: systemClock });
   const options = { brokers: listBrokers(lan), key, credentials };
   const hosts = leaders.map((leader, partition) =>
     findName(`p${partition}-${leader}`, (name) => partitionOf(name, leaders.length) === partition),
