@@ -103,6 +103,31 @@ describe('a read', () => {
   });
 });
 
+describe("a follower's request", () => {
+  const roundsAfterRead = (cluster: Cluster): number => {
+    cluster.read(2, 'x');
+    return heartbeats(cluster.work(2).deliverAll().work(1)).length;
+  };
+
+  test('confirms the leader of three voters without a round', () => {
+    const cluster = electedCluster();
+    expect(roundsAfterRead(cluster)).toBe(0);
+    expect(granted(cluster.settle(), 2)).toEqual(['x@2']);
+  });
+
+  test('needs a round among five voters', () => {
+    expect(roundsAfterRead(electedCluster({ start: 5 }))).toBe(4);
+  });
+
+  test.for([0, 2])('with the term %i does not confirm the leader of term 1', (logTerm) => {
+    const cluster = electedCluster();
+    cluster.read(2, 'x');
+    const [request] = cluster.work(2).network.splice(0);
+    cluster.send({ ...(request as Message), logTerm });
+    expect(heartbeats(cluster.deliverAll().work(1))).toHaveLength(2);
+  });
+});
+
 describe('a round of heartbeats', () => {
   test('confirms all reads that arrive before it is sent, and no later read', () => {
     const cluster = electedCluster();

@@ -1,5 +1,6 @@
 /** The leader's side of linearizable reads, both local and forwarded by followers. */
 import { newMessage, NONE, type Message, type NodeId } from './message.ts';
+import { committedIndex } from './quorum.ts';
 import type { Raft, StepOutcome } from './raft.ts';
 
 /**
@@ -33,14 +34,23 @@ export function broadcastHeartbeat(raft: Raft): void {
   sendHeartbeats(raft, round);
 }
 
-function startRead(raft: Raft, { from, entries }: Message): void {
+function startRead(raft: Raft, { from, entries, logTerm }: Message): void {
   const index = raft.log.committed;
-  if (raft.tracker.isSoleVoter(raft.id) || holdsLease(raft)) {
+  if (formsQuorum(raft, logTerm === raft.term ? from : NONE) || holdsLease(raft)) {
     respond(raft, from, { entries, index });
     return;
   }
   if (!raft.reads.joinable) sendHeartbeats(raft, raft.reads.begin(raft.ticks));
   raft.reads.add(from, entries, index);
+}
+
+/**
+ * The request of a reader in the leader's term is as good as a heartbeat response, because it was sent after
+ * the read began. With up to three voters, a follower's read thus needs no round.
+ */
+function formsQuorum({ id, tracker }: Raft, reader: NodeId): boolean {
+  const ackedIndex = (voter: NodeId): number => (voter === id || voter === reader ? 1 : 0);
+  return committedIndex(tracker.confState, { ackedIndex }) > 0;
 }
 
 /**

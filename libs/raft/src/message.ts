@@ -111,7 +111,10 @@ export interface Message {
   to: NodeId;
   /** The sender's term, or 0 for messages that are independent of terms. */
   term: number;
-  /** Term of the entry at `index`. In a vote rejection, the term of the entry at `commit`. */
+  /**
+   * Term of the entry at `index`. In a vote rejection, the term of the entry at `commit`. In a read request,
+   * the reader's term.
+   */
   logTerm: number;
   /**
    * Depending on the type: the index before the first entry, the acknowledged or rejected index, or the read

@@ -211,6 +211,7 @@ export class RawNode {
   readIndex(context: Uint8Array): StepOutcome {
     const message = newMessage('MsgReadIndex', NONE, this.id);
     message.entries = [{ term: 0, index: 0, type: 'EntryNormal', data: context }];
+    message.logTerm = this.#raft.term;
     return step(this.#raft, message);
   }
 

@@ -60,8 +60,21 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
-        find: 'if (raft.tracker.isSoleVoter(raft.id) || holdsLease(raft)) {',
-        replace: 'if (raft.isLeader() || holdsLease(raft)) {',
+        find: '|| holdsLease(raft)) {',
+        replace: '|| raft.isLeader()) {',
+      },
+    ],
+  },
+  {
+    id: 'any-reader',
+    title: "a follower's read request confirms the leader, whatever the number of voters",
+    why: 'A deposed leader and one follower in a minority serve stale data.',
+    expected: { violation: /a read that began after \d+ was committed was served at/ },
+    edits: [
+      {
+        file: 'libs/raft/src/leader-reads.ts',
+        find: 'return committedIndex(tracker.confState, { ackedIndex }) > 0;',
+        replace: 'return reader !== NONE || committedIndex(tracker.confState, { ackedIndex }) > 0;',
       },
     ],
   },
