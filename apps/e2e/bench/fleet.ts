@@ -102,9 +102,10 @@ async function applyLoads(contenders: readonly Contender[]): Promise<Usage[]> {
   const over = new AbortController();
   const running = contenders.flatMap(({ server, load }, i) => {
     const query = { path: 'query', params: { query: `avg(${load.model.load})` } };
+    const ask = (): void => void send(server.queryUrl, query).catch(console.error);
     return [
       load.run(server, Math.floor((1_000 * i) / contenders.length), over.signal),
-      repeat(Date.now(), QUERY_EVERY_MS, over.signal, () => void send(server.queryUrl, query)),
+      repeat(Date.now(), QUERY_EVERY_MS, over.signal, ask),
     ];
   });
   await delay(warmSeconds * 1_000);
