@@ -69,7 +69,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: 'any-reader',
     title: "a follower's read request confirms the leader, whatever the number of voters",
     why: 'A deposed leader and one follower in a minority serve stale data.',
-    expected: { violation: /a read that began after \d+ was committed was served at/ },
+    expected: { violation: /a read that began after \d+ was committed was served at/, seed: 394 },
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
@@ -95,7 +95,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     id: '11',
     title: 'responses to earlier heartbeats confirm later reads',
     why: 'They prove leadership before the read arrived, not after. etcd #20418, #21399.',
-    expected: { violation: /a read that began after \d+ was committed was served at/, seed: 192 },
+    expected: { violation: /a read that began after \d+ was committed was served at/, seed: 240 },
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
