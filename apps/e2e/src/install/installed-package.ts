@@ -10,6 +10,7 @@ import { ROOT } from '../system.ts';
 
 const execute = promisify(execFile);
 const READ_BACK_MS = 60_000;
+const START_MS = 180_000;
 
 export interface RunningProcess {
   readonly name: string;
@@ -104,6 +105,8 @@ export class UserFolder {
       child.stdout.on('data', collect);
       child.stderr.on('data', collect);
       closed.then(([code]) => reject(new Error(`ringwatch start exited with ${code}:\n${output}`)), reject);
+      const giveUp = (): void => reject(new Error(`ringwatch start took over ${START_MS} ms:\n${output}`));
+      setTimeout(giveUp, START_MS).unref();
     });
     const stop = async (): Promise<void> => {
       interrupt();

@@ -20,6 +20,8 @@ function copyPrograms(): string {
 
 test('the installed package runs', async () => {
   const user = new UserFolder(newFolder());
+  // With the workspace's versions, npm needs only its cache. tarball.full.e2e.spec.ts uses the registry.
+  cpSync(join(ROOT, 'package-lock.json'), join(user.path, 'package-lock.json'));
   await user.install(copyPrograms());
   const system = await user.start('--brokers', '1');
   onTestFinished(() => system.stop());
