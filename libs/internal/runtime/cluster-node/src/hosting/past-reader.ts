@@ -27,7 +27,7 @@ export class PastReader {
   readonly #firstPasses = new Map<number, Promise<unknown>>();
   readonly #begun = new Set<number>();
   #cancel = (): void => undefined;
-  #isOver = false;
+  readonly #stop = new AbortController();
 
   constructor(private readonly options: PastReaderOptions) {
     this.#schedule();
@@ -58,7 +58,7 @@ export class PastReader {
   }
 
   async stop(): Promise<void> {
-    this.#isOver = true;
+    this.#stop.abort();
     this.#cancel();
     await Promise.all(this.#passes.values());
   }
@@ -89,10 +89,15 @@ export class PastReader {
   async #readHosts(partition: number): Promise<void> {
     const { clock, partitions } = this.options;
     const replica = partitions.local.get(partition)?.replica;
-    if (replica === undefined || this.#isOver) return;
+    const { signal } = this.#stop;
+    if (replica === undefined || signal.aborted) return;
     const unread = replica.state.hosts.activeSince(Infinity).filter(({ past }) => past.stored !== 'none');
     const startedMs = clock.monotonicMs();
     let pausedMs = startedMs;
+    const checkRunning = (): void => {
+      if (signal.aborted || partitions.local.get(partition)?.replica !== replica)
+        throw new Fault('cancelled', 'the replica has stopped');
+    };
     const pause = async (): Promise<void> => {
       const nowMs = clock.monotonicMs();
       // The partitions read at the same time.
@@ -101,14 +106,18 @@ export class PastReader {
         nowMs - startedMs < UNTHROTTLED_MS
           ? 0
           : Math.min(UNTHROTTLED_MS, (nowMs - pausedMs) * this.#passes.size),
+        signal,
       );
       pausedMs = clock.monotonicMs();
-      if (this.#isOver || partitions.local.get(partition)?.replica !== replica)
-        throw new Fault('cancelled', 'the replica has stopped');
+      checkRunning();
     };
     let hasChanged = false;
     try {
-      for (const host of unread) hasChanged = (await completePast(replica, host, pause)) || hasChanged;
+      for (const host of unread) {
+        // Most hosts need one read, and no pause.
+        checkRunning();
+        hasChanged = (await completePast(replica, host, pause)) || hasChanged;
+      }
     } finally {
       // The head and the cached results have the former pasts.
       if (hasChanged) replica.reader.revisions.adopted();
