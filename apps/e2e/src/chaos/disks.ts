@@ -158,7 +158,7 @@ export const eio: Scenario = {
 /** A trial continues until half of the requested rounds have lost data, up to this multiple of the rounds. */
 const POWER_LOSSES_MAX = 10;
 /** On a fast disk, hardly any kill falls between a write and its sync. */
-const SYNC_DELAY_MS = 30;
+const SYNC_DELAY_MS = 150;
 
 export const powerLoss: Scenario = {
   rounds: 5,

@@ -154,6 +154,8 @@ class Folder {
 
 export const forgottenFlags: Scenario = {
   rounds: 50,
+  // A round starts the system twice, which takes 40 s on a slow machine.
+  limitMs: 60 * 60_000,
   stores: ['redis'],
   startsRedis: true,
   unguarded: 'the launcher has its own certificates',

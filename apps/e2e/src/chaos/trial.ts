@@ -174,7 +174,7 @@ export class Trial {
     const answers = await Promise.all(brokers.map((broker, i) => this.#checkBroker(broker, i, sinceMs)));
     const checked = Math.min(...answers.map((answer) => answer.checked));
     const missing = answers.map((answer) => answer.missing).join(' + ');
-    const inRedis = this.redis === undefined ? undefined : await this.#checkRedis(brokers, sinceMs);
+    const inRedis = this.redis === undefined ? undefined : await this.#checkRedis(brokers);
     const also = inRedis === undefined ? '' : `, ${inRedis.missing} of ${inRedis.checked} in Redis`;
     const line = `${round}: ${missing} of ${checked} acknowledged reports are missing or altered${also}`;
     const isWhole = answers.every((answer) => answer.missing === 0) && (inRedis?.missing ?? 0) === 0;
@@ -249,8 +249,10 @@ export class Trial {
     return [this.redis as Server, ...this.otherRedis].map(({ port }) => port);
   }
 
-  async #checkRedis(brokers: readonly ChildApp[], sinceMs: number): Promise<Found> {
+  async #checkRedis(brokers: readonly ChildApp[]): Promise<Found> {
     await Promise.all(brokers.map((broker) => this.flushed(broker)));
+    // The checks before this one may have taken minutes, in which reports have expired.
+    const sinceMs = Date.now() - LIFETIME_MS;
     const acknowledged = [...this.history.acknowledgedAtMs].filter(([, atMs]) => atMs >= sinceMs);
     const isLast = (atMs: number): boolean =>
       this.#lastAtMs.some((lastMs) => atMs <= lastMs && atMs > lastMs - LAST_SECOND_MS);
