@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterPlan } from '@ringwatch/cluster';
 import type { ChildApp } from '@ringwatch/testing';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
-import { loadOf, REACHED_PART } from '../cluster/client-load.ts';
+import { loadOf, REACHED_PART, type ClientLoad } from '../cluster/client-load.ts';
 import { ControlClients } from '../cluster/control-clients.ts';
 import { agreed, clusterAt, leave, memberAt, settled } from '../cluster/cluster-state.ts';
 import { throughOutage } from './processes.ts';
@@ -185,8 +185,13 @@ export const resize: Scenario = {
   stores: BOTH_STORES,
   async run(trial, rounds) {
     const cluster = await startCluster(trial, QUICK);
-    const clients = await loadOf(cluster.brokers, trial.scaled(CLIENTS_PER_SECOND));
     let brokers: readonly ChildApp[] = [...cluster.brokers];
+    const startClients = (): Promise<ClientLoad> => loadOf(brokers, trial.scaled(CLIENTS_PER_SECOND));
+    let clients = await startClients();
+    const stopClients = async (what: string): Promise<void> => {
+      const { sent, asked } = await clients.undisturbed();
+      trial.say(`${what}: none of ${sent} reports and ${asked} queries failed`);
+    };
     for (let round = 1; round <= rounds; round++) {
       while (brokers.length < LARGE) {
         await trial.backfill(brokers[0] as ChildApp);
@@ -194,7 +199,10 @@ export const resize: Scenario = {
         brokers = [...brokers, joined];
         await settled(joined, brokers.length);
       }
+      // Five brokers, Redis and the clients leave two cores no time to seal and read history.
+      if (trial.redis !== undefined) await stopClients(`${LARGE} brokers`);
       await trial.checkBlocks(brokers, `${LARGE} brokers`);
+      if (trial.redis !== undefined) clients = await startClients();
       while (brokers.length > BROKERS) {
         // Keep the first broker, whose address the clients know.
         const leaving = brokers[trial.between(1, brokers.length - 1)] as ChildApp;
@@ -202,8 +210,7 @@ export const resize: Scenario = {
         await leaveAsPlanned(leaving, brokers);
       }
     }
-    const { sent, asked } = await clients.undisturbed();
-    trial.say(`${rounds} times: none of ${sent} reports and ${asked} queries failed`);
+    await stopClients(`${rounds} times`);
     await trial.checkBlocks(brokers, `${rounds} times`);
   },
 };
