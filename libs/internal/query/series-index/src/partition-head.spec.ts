@@ -123,6 +123,22 @@ test('two hours of scrapes take about 1 KB a series, and eviction keeps it so', 
   expect(head.bytes / ids.length).toBeLessThan(1_100);
 });
 
+test('the open rows of a fleet hold only the columns that change, and fill at different times', () => {
+  const { head, origin } = headWithOrigin();
+  const hosts = Array.from({ length: 40 }, (_, host) =>
+    Array.from({ length: 200 }, (_, i) => head.intern(origin, { name: `m${i}`, host: String(host) })),
+  );
+  const empty = head.bytes;
+  let peak = 0;
+  for (let row = 0; row < 160; row++) {
+    const values = Float64Array.from({ length: 200 }, (_, i) => (i < 100 ? row : i));
+    for (const ids of hosts) head.appendRow(ids, START_MS + 1_000 * row, values, 0);
+    peak = Math.max(peak, head.bytes - empty);
+  }
+  const plainBytes = hosts.length * 200 * 128 * 8;
+  expect(peak / plainBytes).toBeLessThan(0.42);
+});
+
 test('two hours of rows at one second take less than 0.45 bytes per constant sample', () => {
   const { head, origin } = headWithOrigin();
   const ids = Array.from({ length: 190 }, (_, i) => head.intern(origin, { name: `m${i}` }));

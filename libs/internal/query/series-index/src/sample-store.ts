@@ -88,8 +88,10 @@ export class SampleStore {
     const current = this.#blocks[ids[0] as number];
     const block = current?.ids === ids && timeMs > current.lastMs ? current : this.#openBlock(ids, timeMs);
     if (block === undefined) return false;
-    if (block.isFull) this.#makeRoom(block);
+    const { bytes } = block;
+    if (block.isFull && !block.grow()) this.#sealBlock(block);
     block.push(timeMs, values, valuesAt);
+    this.#blockBytes += block.bytes - bytes;
     return true;
   }
 
@@ -296,13 +298,6 @@ export class SampleStore {
     }
   }
 
-  #makeRoom(block: RowBlock): void {
-    const { bytes } = block;
-    const hasGrown = block.grow();
-    if (hasGrown) this.#blockBytes += block.bytes - bytes;
-    else this.#sealBlock(block);
-  }
-
   #sealBlock(block: RowBlock): void {
     const { ids, lastMs } = block;
     const isDense = block.writeDense(this.#chunks, this.#newestChunks);
@@ -312,7 +307,7 @@ export class SampleStore {
         block.list(column, 0, sealed);
         this.#writeSealed(ids[column] as number);
       }
-    block.count = 0;
+    block.clear();
   }
 
   #sealSlot(id: number): void {
