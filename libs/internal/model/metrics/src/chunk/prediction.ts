@@ -22,32 +22,37 @@ export interface Prediction {
   readonly start: number;
 }
 
+/** A long column is judged by the first rows of each period. */
+const SAMPLE = { rows: 32, period: 128 };
+
 /** Returns the prediction with the smallest sum of absolute residuals. */
 export function choosePrediction(integers: Float64Array, count: number): Prediction {
   let sum = 0;
   for (let i = 1; i < count; i++) sum += integers[i] as number;
   const level = Math.round(sum / count);
   const slope = Math.round((integers[count - 1] as number) / (count - 1));
+  const rows = count > 2 * SAMPLE.period ? SAMPLE.rows : SAMPLE.period;
   let last = 0;
   let byLevel = 0;
   let bySlope = 0;
   let byChange = 0;
   let byAverage = 0;
-  let before = 0;
   let changed = slope;
   let average = slope * 4;
-  for (let i = 1; i < count; i++) {
-    const integer = integers[i] as number;
-    const change = integer - before;
-    const expected = Math.floor(average / 4);
-    last += Math.abs(change);
-    byLevel += Math.abs(integer - level);
-    bySlope += Math.abs(change - slope);
-    byChange += Math.abs(change - changed);
-    byAverage += Math.abs(change - expected);
-    average += change - expected;
-    changed = change;
-    before = integer;
+  for (let from = 1; from < count; from += SAMPLE.period) {
+    const end = Math.min(count, from + rows);
+    for (let i = from; i < end; i++) {
+      const integer = integers[i] as number;
+      const change = integer - (integers[i - 1] as number);
+      const expected = Math.floor(average / 4);
+      last += Math.abs(change);
+      byLevel += Math.abs(integer - level);
+      bySlope += Math.abs(change - slope);
+      byChange += Math.abs(change - changed);
+      byAverage += Math.abs(change - expected);
+      average += change - expected;
+      changed = change;
+    }
   }
   const least = Math.min(last, byLevel, bySlope, byChange, byAverage);
   if (least === last) return { predictor: Predictor.last, start: 0 };

@@ -29,6 +29,7 @@ const STEP_BYTES = 2;
 /** Writes `count` (at least one) of `values`, starting at `from` and `stride` apart. NaN means absent. */
 export function writeColumn(to: ByteWriter, values: Float64Array, count: number, from = 0, stride = 1): void {
   to.reserve(count * RICE_BYTES_MAX + HEAD_BYTES_MAX);
+  if (isConstant(values, count, from, stride) && writeConstant(to, values[from] as number)) return;
   let presentCount = 0;
   for (let i = 0, at = from; i < count; i++, at += stride) {
     const value = values[at] as number;
@@ -42,6 +43,23 @@ export function writeColumn(to: ByteWriter, values: Float64Array, count: number,
   to.at++;
   if (presentCount < count) writeGaps(to, values.subarray(from), count, stride);
   to.bytes[start] = writePresent(to, presentCount) | (presentCount < count ? FLAG_GAPS : 0);
+}
+
+/** About half of a host's series do not change. */
+function isConstant(values: Float64Array, count: number, from: number, stride: number): boolean {
+  const first = values[from] as number;
+  for (let i = 1; i < count; i++) if (!Object.is(values[from + i * stride], first)) return false;
+  return true;
+}
+
+/** Writes a line without a slope. Returns false, and writes nothing, if the value is no short decimal. */
+function writeConstant(to: ByteWriter, value: number): boolean {
+  present[0] = value;
+  const exponent = toIntegers(1);
+  if (exponent < 0) return false;
+  to.u8((exponent << 2) | Form.line);
+  to.signed(integers[0] as number);
+  return true;
 }
 
 function writeGaps(to: ByteWriter, values: Float64Array, count: number, stride: number): void {

@@ -1,5 +1,5 @@
 /** Reduces the frequent reports of a raw block to rollups of at most a minute. */
-import { addGaugeValue, isCounter, rollupOfSample, roundSums, type Rollup } from '@ringwatch/metrics';
+import { isCounter, roundSums, type Rollup } from '@ringwatch/metrics';
 import type { BlockInfo } from '../format/block-index.ts';
 import { MINUTE_MS } from '../format/minute-blocks.ts';
 import { fromRollups } from '../format/rollup-rows.ts';
@@ -26,14 +26,21 @@ export async function* rollUpMinutes(reader: BlockReader, info: BlockInfo): Asyn
   if (frequent.size === 0) return;
   const accepts = ({ origin, hostId, key }: BlockSeries['id']): boolean =>
     origin === 'reported' && key !== REPORTS_KEY && frequent.has(hostId);
+  // The series of a host share their array of times.
+  const rounded = new WeakMap<Float64Array, Float64Array>();
   for await (const series of readAllSeries(reader, [block], ALL_TIME, accepts)) {
-    const { times, columns } = fromRollups(splitIntoRollups(series));
+    const timesMs = rounded.getOrInsertComputed(series.times, toMilliseconds);
+    const { times, columns } = fromRollups(splitIntoRollups(series, timesMs));
     yield {
       id: { ...series.id, valueType: 'rollup' },
       times: times.map((timeMs) => timeMs / 1_000),
       columns,
     };
   }
+}
+
+function toMilliseconds(seconds: Float64Array): Float64Array {
+  return seconds.map((time) => Math.round(time * 1_000));
 }
 
 /** Gaps do not count, so a host that was down for most of the block keeps its rollups. */
@@ -52,29 +59,57 @@ function isFrequent(times: Float64Array): boolean {
  * Hot path. A fall of a counter begins a new rollup, so that rates need only the first and the last values.
  * As in a query, NaN is no sample, and the first sample of a millisecond wins.
  */
-function splitIntoRollups(series: BlockSeries): Rollup[] {
-  const { times } = series;
+function splitIntoRollups(series: BlockSeries, timesMs: Float64Array): Rollup[] {
   const values = columnOf(series, 0);
   const ofCounter = isCounter(series.id.key);
   const rollups: Rollup[] = [];
-  let open: Rollup | undefined;
-  let untilMs = -Infinity;
-  for (let row = 0; row < times.length; row++) {
-    const value = values[row] as number;
-    const timeMs = Math.round((times[row] as number) * 1_000);
-    if (Number.isNaN(value) || timeMs === open?.lastMs) continue;
-    const isHuge = Math.abs(value) > SUMMAND_MAX && Number.isFinite(value);
-    if (open === undefined || timeMs > untilMs || isHuge || (ofCounter && value < open.last)) {
-      open = rollupOfSample(timeMs, value);
-      untilMs = isHuge ? timeMs : minuteEndMs(timeMs);
-      rollups.push(open);
-    } else {
-      addGaugeValue(open, value);
-      open.lastMs = timeMs;
+  for (let row = 0; row < values.length;) {
+    const first = values[row] as number;
+    const firstMs = timesMs[row] as number;
+    row++;
+    if (Number.isNaN(first)) continue;
+    const untilMs = isHuge(first) ? firstMs : minuteEndMs(firstMs);
+    let lastMs = firstMs;
+    let last = first;
+    let min = first;
+    let max = first;
+    let sum = first;
+    let count = 1;
+    for (; row < values.length; row++) {
+      const value = values[row] as number;
+      const timeMs = timesMs[row] as number;
+      if (Number.isNaN(value) || timeMs === lastMs) continue;
+      if (timeMs > untilMs || isHuge(value) || (ofCounter && value < last)) break;
+      if (value < min) min = value;
+      if (value > max) max = value;
+      lastMs = timeMs;
+      last = value;
+      sum += value;
+      count++;
     }
+    const staleMs = Number.NaN;
+    const rollup = {
+      firstMs,
+      lastMs,
+      staleMs,
+      count,
+      first,
+      last,
+      min,
+      max,
+      sum,
+      falls: 0,
+      loss: 0,
+      dips: 0,
+    };
+    if (count > 1) roundSums(rollup, ofCounter);
+    rollups.push(rollup);
   }
-  for (const rollup of rollups) if (rollup.count > 1) roundSums(rollup, ofCounter);
   return rollups;
+}
+
+function isHuge(value: number): boolean {
+  return Math.abs(value) > SUMMAND_MAX && Number.isFinite(value);
 }
 
 function minuteEndMs(timeMs: number): number {

@@ -16,7 +16,9 @@ import { describePage, ROLLUP_RETENTION_MS, RollupPage, VerifiedPage } from '@ri
 import { fromRollups, fromSummaries, joinRows } from '../format/rollup-rows.ts';
 import {
   compareByName,
+  concatRows,
   createSeriesId,
+  isAscending,
   pickRows,
   REPORTS_KEY,
   type BlockSeries,
@@ -40,6 +42,8 @@ interface Table {
   readonly schema: Schema;
   readonly lifetimeSeconds: number;
   readonly rows: number;
+  /** If {@link read} returns this array, the values are in `into`. */
+  readonly times?: Float64Array;
   /** The column -1 is the series `REPORTS_KEY`. The values may be in `into`, which has `rows` cells. */
   read(column: number, into: Float64Array<ArrayBuffer>): Rows;
 }
@@ -65,6 +69,8 @@ type SchemaLookup = (hash: string) => Schema;
 export class WindowSeries {
   /** By retention in seconds. */
   readonly #groups = new Map<number, { layouts: Map<string, Layout>; series: Map<string, PendingSeries> }>();
+  /** The times of the tables that were joined last, by the first of these tables. */
+  readonly #joined = new Map<Table, { readonly tables: readonly Table[]; readonly times: Float64Array }>();
   #tables = 0;
 
   constructor(private readonly schemaOf: SchemaLookup) {}
@@ -93,8 +99,30 @@ export class WindowSeries {
         at += table.rows;
         return table.read(column, cells.subarray(at - table.rows, at));
       });
-      yield { id, ...joinRows(id.valueType, parts) };
+      const times = id.valueType === 'float' ? this.#sharedTimes(reads, parts) : undefined;
+      yield times === undefined ? { id, ...joinRows(id.valueType, parts) } : { id, times, columns: [cells] };
     }
+  }
+
+  /**
+   * Most series have a plain value in every row of their tables, and those are in order. Such series need no
+   * join. @returns their times, or undefined for any other series.
+   */
+  #sharedTimes(
+    reads: readonly { readonly table: Table }[],
+    parts: readonly Rows[],
+  ): Float64Array | undefined {
+    const isWhole = ({ times, columns }: Rows, i: number): boolean =>
+      times === reads[i]?.table.times && columns[1] === undefined;
+    if (!parts.every(isWhole)) return undefined;
+    const tables = reads.map(({ table }) => table);
+    const known = this.#joined.get(tables[0] as Table);
+    if (known?.tables.length === tables.length && known.tables.every((table, i) => table === tables[i]))
+      return known.times;
+    const { times } = concatRows(parts.map((part) => ({ times: part.times, columns: [] })));
+    if (!isAscending(times)) return undefined;
+    this.#joined.set(tables[0] as Table, { tables, times });
+    return times;
   }
 
   #layoutOf({ hostId, kind }: StoredWindow, { schema, lifetimeSeconds }: Table): Layout {
@@ -138,7 +166,8 @@ function openSamples({ values }: StoredWindow, schemaOf: SchemaLookup): Table[] 
       const { timestamps, values: own, stale } = page.read(column, '', into);
       return { times: timestamps, columns: [own, stale && new Float64Array(stale)] };
     };
-    return { schema, lifetimeSeconds: page.lifetimeSeconds, rows: page.timestamps.length, read };
+    const { lifetimeSeconds, timestamps: times } = page;
+    return { schema, lifetimeSeconds, rows: times.length, times, read };
   });
 }
 
@@ -158,7 +187,7 @@ function openReports({ hostId, values }: StoredWindow, schemaOf: SchemaLookup): 
       const all = column < 0 ? readReportRows(chunk) : { times, columns: [chunk.column(column, into)] };
       return kept.length === rows ? all : pickRows(all, kept);
     };
-    return { schema, lifetimeSeconds, rows, read };
+    return { schema, lifetimeSeconds, rows, times, read };
   });
 }
 

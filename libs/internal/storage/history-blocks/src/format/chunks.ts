@@ -69,13 +69,14 @@ function append(bytes: Uint8Array): void {
 
 function writeChunk(columns: Columns, from: number, to: number): void {
   let mask = 0;
-  for (let i = 0; i < columns.length; i++) if (!areEqual(columns[i], undefined, from, to)) mask |= 1 << i;
+  for (let i = 0; i < columns.length; i++) if (!isZero(columns[i], from, to)) mask |= 1 << i;
   body.at = 0;
   body.u8(mask);
   for (let i = 0; i < columns.length; i++) {
     if ((mask & (1 << i)) === 0) continue;
-    const same = columns.findIndex((other) => areEqual(columns[i], other, from, to));
-    if (same === i) writeColumn(body, columns[i] as Float64Array, to - from, from);
+    const column = columns[i] as Float64Array;
+    const same = columns.findIndex((other) => other !== undefined && areEqual(column, other, from, to));
+    if (same === i) writeColumn(body, column, to - from, from);
     else {
       body.reserve(2);
       body.u8(SAME_COLUMN);
@@ -84,9 +85,15 @@ function writeChunk(columns: Columns, from: number, to: number): void {
   }
 }
 
-function areEqual(a: Columns[number], b: Columns[number], from: number, to: number): boolean {
+function isZero(column: Columns[number], from: number, to: number): boolean {
+  if (column === undefined) return true;
+  for (let row = from; row < to; row++) if (!Object.is(column[row], 0)) return false;
+  return true;
+}
+
+function areEqual(a: Float64Array, b: Float64Array, from: number, to: number): boolean {
   if (a === b) return true;
-  for (let row = from; row < to; row++) if (!Object.is(a?.[row] ?? 0, b?.[row] ?? 0)) return false;
+  for (let row = from; row < to; row++) if (!Object.is(a[row], b[row])) return false;
   return true;
 }
 

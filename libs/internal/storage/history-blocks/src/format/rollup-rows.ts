@@ -1,9 +1,15 @@
 /** Converts between rows and the samples and rollups of `@ringwatch/samples`. */
 import { STATS, unscaledCount } from '@ringwatch/metrics';
 import { mergeRollups, type Rollup, type SampleSeries } from '@ringwatch/samples';
-import { columnOf, concatRows, sortRows, type BlockSeries, type Rows, type ValueType } from './series.ts';
-
-const VALUE_FIELDS = ['count', 'first', 'last', 'min', 'max', 'sum', 'falls', 'loss', 'dips'] as const;
+import {
+  columnOf,
+  concatRows,
+  sortRows,
+  VALUE_TYPES,
+  type BlockSeries,
+  type Rows,
+  type ValueType,
+} from './series.ts';
 
 export function toSampleSeries(series: BlockSeries): SampleSeries {
   const markers = series.columns[1];
@@ -13,16 +19,27 @@ export function toSampleSeries(series: BlockSeries): SampleSeries {
 
 /** A row has the time of the first sample, the distance to the last, and that of a staleness marker or 0. */
 export function fromRollups(rollups: readonly Rollup[]): Rows {
-  const column = (valueOf: (rollup: Rollup) => number): Float64Array =>
-    new Float64Array(rollups.map(valueOf));
-  return {
-    times: column(({ firstMs }) => firstMs),
-    columns: [
-      column(({ firstMs, lastMs }) => lastMs - firstMs),
-      column(({ lastMs, staleMs }) => staleMs - lastMs || 0),
-      ...VALUE_FIELDS.map((field) => column((rollup) => rollup[field])),
-    ],
-  };
+  const { length } = rollups;
+  const cells = new Float64Array((1 + VALUE_TYPES.rollup.width) * length);
+  for (let row = 0; row < length; row++) {
+    const rollup = rollups[row] as Rollup;
+    cells[row] = rollup.firstMs;
+    cells[row + length] = rollup.lastMs - rollup.firstMs;
+    cells[row + 2 * length] = rollup.staleMs - rollup.lastMs || 0;
+    cells[row + 3 * length] = rollup.count;
+    cells[row + 4 * length] = rollup.first;
+    cells[row + 5 * length] = rollup.last;
+    cells[row + 6 * length] = rollup.min;
+    cells[row + 7 * length] = rollup.max;
+    cells[row + 8 * length] = rollup.sum;
+    cells[row + 9 * length] = rollup.falls;
+    cells[row + 10 * length] = rollup.loss;
+    cells[row + 11 * length] = rollup.dips;
+  }
+  const columns: Float64Array[] = [];
+  for (let i = 1; i <= VALUE_TYPES.rollup.width; i++)
+    columns.push(cells.subarray(i * length, (i + 1) * length));
+  return { times: cells.subarray(0, length), columns };
 }
 
 export function toRollups({ times, columns }: Rows): Rollup[] {
