@@ -117,8 +117,8 @@ export class RaftThread {
         resolve();
       });
     });
-    this.#writer = new RecordWriter((message) => this.#worker.postMessage(message, [message.bytes.buffer]));
-    this.#worker.on('message', ({ bytes }: TurnMessage) => this.#receive(bytes));
+    this.#writer = new RecordWriter((message) => this.#worker.postMessage(message, [message.buffer]));
+    this.#worker.on('message', (bytes: TurnMessage) => this.#receive(bytes));
     this.#worker.on('error', (error) =>
       this.#end(new Fault('internal', 'the Raft worker failed', { cause: error })),
     );
@@ -247,14 +247,8 @@ export class RaftThread {
   }
 
   #propose(group: ThreadGroup, data: Uint8Array, relieves: boolean): Promise<LogPosition> {
-    const { buffer, byteOffset, length } = data;
-    const send = (id: number): void => {
-      if (relieves) return this.#record(TO_WORKER.relieve, [group.id, id], data);
-      if (!(buffer instanceof SharedArrayBuffer))
-        return this.#record(TO_WORKER.propose, [group.id, id], data);
-      this.#record(TO_WORKER.share, [group.id, id]);
-      this.#writer.share(buffer, byteOffset, length);
-    };
+    const kind = relieves ? TO_WORKER.relieve : TO_WORKER.propose;
+    const send = (id: number): void => this.#record(kind, [group.id, id], data);
     return this.#call<LogPosition>('propose', group, send, data);
   }
 

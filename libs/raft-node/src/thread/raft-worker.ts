@@ -68,7 +68,7 @@ export interface WorkerData extends WorkerOptions {
 
 class RaftWorker {
   readonly #port: MessagePort;
-  readonly #writer = new RecordWriter((message) => this.#port.postMessage(message, [message.bytes.buffer]));
+  readonly #writer = new RecordWriter((message) => this.#port.postMessage(message, [message.buffer]));
   readonly #machines = new Map<GroupId, ThreadMachine>();
   /** Call ids of the main thread's pending proposals, keyed by their data buffer. */
   readonly #proposed = new Map<Uint8Array, number>();
@@ -159,23 +159,17 @@ class RaftWorker {
     this.#emit({ kind: 'listening', address: this.#transport.address });
   }
 
-  receive({ bytes, shared }: TurnMessage): void {
+  receive(bytes: TurnMessage): void {
     const reader = new ByteReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
-    while (reader.left > 0) this.#record(reader.u8(), reader, shared);
+    while (reader.left > 0) this.#record(reader.u8(), reader);
   }
 
-  #record(kind: number, reader: ByteReader, shared: readonly SharedArrayBuffer[]): void {
+  #record(kind: number, reader: ByteReader): void {
     switch (kind) {
       case TO_WORKER.propose:
       case TO_WORKER.relieve:
         this.#propose(reader.varint(), reader.varint(), readSized(reader), kind === TO_WORKER.relieve);
         return;
-      case TO_WORKER.share: {
-        const [group, id] = [reader.varint(), reader.varint()];
-        const memory = shared[reader.varint()] as SharedArrayBuffer;
-        this.#propose(group, id, Buffer.from(memory, reader.varint(), reader.varint()));
-        return;
-      }
       case TO_WORKER.read:
         this.#read(reader.varint(), reader.varint());
         return;

@@ -82,10 +82,7 @@ export class ThreadGroup {
     return this.#members;
   }
 
-  /**
-   * See `RaftGroup.propose`. The state machine receives this same buffer, so it must not be modified. Data in
-   * a `SharedArrayBuffer` is also not copied to the worker.
-   */
+  /** See `RaftGroup.propose`. The state machine receives this same buffer, so it must not be modified. */
   propose(data: Uint8Array, relieves = false): Promise<LogPosition> {
     if (!((data as unknown) instanceof Uint8Array)) return Promise.reject(notBytes(data));
     return this.#failure === undefined ? this.#link.propose(data, relieves) : Promise.reject(this.#failure);

@@ -3,7 +3,6 @@
  * per turn. Both sides come from the same build, so the protocol has no version.
  *
  *     to the worker    propose   group, id, data          a proposal
- *                      share     group, id, n, at, size   the same, in the n-th shared buffer of the message
  *                      relieve   group, id, data          a proposal that a full log still accepts
  *                      read      group, id                a linearizable read
  *                      taken     group, bytes             the state machine has applied these bytes
@@ -53,7 +52,6 @@ export const TO_WORKER = {
   command: 5,
   entries: 6,
   hold: 7,
-  share: 8,
   relieve: 9,
 } as const;
 export const TO_MAIN = {
@@ -155,11 +153,8 @@ export interface SentFault {
   readonly retryAfterMs?: number;
 }
 
-/** A posted message: the records of one turn, and the shared buffers that they refer to. */
-export interface TurnMessage {
-  readonly bytes: Uint8Array<ArrayBuffer>;
-  readonly shared: readonly SharedArrayBuffer[];
-}
+/** A posted message: the records of one turn. */
+export type TurnMessage = Uint8Array<ArrayBuffer>;
 
 /** The time at which the worker is due to run again, on a monotonic clock that all threads share. */
 export class Pulse {
@@ -177,7 +172,6 @@ export class Pulse {
 /** Batches records and posts them at the end of the current turn. */
 export class RecordWriter extends ByteWriter {
   #scheduled = false;
-  #shared: SharedArrayBuffer[] = [];
   readonly #post: (message: TurnMessage) => void;
 
   /** @param post sends a message, and may transfer its bytes. */
@@ -197,19 +191,7 @@ export class RecordWriter extends ByteWriter {
   /** Sends the batched records immediately. */
   send(): void {
     this.#scheduled = false;
-    if (this.length === 0) return;
-    const shared = this.#shared;
-    this.#shared = [];
-    this.#post({ bytes: this.take(), shared });
-  }
-
-  /** Writes a reference to shared memory instead of copying the data. */
-  share(memory: SharedArrayBuffer, at: number, size: number): void {
-    // The proposals of one turn usually use the same buffer, so search from the end.
-    const known = this.#shared.lastIndexOf(memory);
-    this.varint(known < 0 ? this.#shared.push(memory) - 1 : known);
-    this.varint(at);
-    this.varint(size);
+    if (this.length > 0) this.#post(this.take());
   }
 
   entries(entries: readonly Entry[]): void {

@@ -191,15 +191,17 @@ export function reportsEntry(block: Buffer, timeMs: number): Buffer {
   return entryOf('reports', block, timeMs);
 }
 
+type EntryOptions = Omit<GatherOptions, 'allocate'>;
+
 /**
  * Encodes an entry that holds the selected reports (see {@link gatherBlock}). `timeMs` is the leader's time.
  */
 export function gatheredEntry(
   selections: readonly Selection[],
   timeMs: number,
-  { knows, allocate = Buffer.allocUnsafeSlow }: GatherOptions = {},
+  options: EntryOptions = {},
 ): Buffer {
-  const entry = blockAfterHeader(ENTRY_HEADER_BYTES, selections, { ...(knows && { knows }), allocate });
+  const entry = blockAfterHeader(ENTRY_HEADER_BYTES, selections, options);
   writeEntryHeader(entry, 'reports', timeMs);
   return entry;
 }
@@ -216,7 +218,7 @@ export function carriedEntry(
   selections: readonly Selection[],
   asOf: number,
   timeMs: number,
-  options: GatherOptions = {},
+  options: EntryOptions = {},
 ): Buffer {
   const entry = blockAfterHeader(ENTRY_HEADER_BYTES + AS_OF_BYTES, selections, options);
   writeEntryHeader(entry, 'carried', timeMs);
@@ -228,13 +230,13 @@ export function carriedEntry(
 function blockAfterHeader(
   headerBytes: number,
   selections: readonly Selection[],
-  { allocate = Buffer.allocUnsafeSlow, ...options }: GatherOptions,
+  options: EntryOptions,
 ): Buffer {
   let entry: Buffer = Buffer.alloc(0);
   gatherBlock(selections, {
     ...options,
     allocate: (bytes) => {
-      entry = allocate(headerBytes + bytes);
+      entry = Buffer.allocUnsafeSlow(headerBytes + bytes);
       return entry.subarray(headerBytes);
     },
   });

@@ -11,7 +11,7 @@ const FINGERPRINT_FROM = 8;
 export function recordFingerprint(
   block: Block,
   at: number,
-  seed = seedOf((block.schemas[block.schemaAt(at)] as BlockSchema).hash.toString('hex')),
+  seed = seedOf((block.schemas[block.schemaAt(at)] as BlockSchema).hex),
 ): number {
   return fingerprintOf(block.view, at + FINGERPRINT_FROM, block.next(at), seed);
 }

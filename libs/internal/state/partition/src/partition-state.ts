@@ -354,8 +354,7 @@ export class PartitionState {
   }
 
   #schemasOf(index: number, block: Block): (EntrySchema | undefined)[] {
-    return block.schemas.map(({ hash, columns, keys }) => {
-      const hex = hash.toString('hex');
+    return block.schemas.map(({ hex, columns, keys }) => {
       const schema = this.schemas.named(hex, keys, columns, index);
       return schema && { schema, seed: seedOf(hex) };
     });

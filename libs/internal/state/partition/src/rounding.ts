@@ -32,7 +32,7 @@ export function roundReports(
   if (!routes.areRounding) return;
   const block = new Block(entry.subarray(ENTRY_HEADER_BYTES));
   const columns = block.schemas.map((named): Columns => {
-    const hash = named.hash.toString('hex');
+    const hash = named.hex;
     return { areCounters: countersOf(schemas.get(hash)?.keys ?? named.keys), seed: seedOf(hash) };
   });
   for (let at = block.start; at < block.end; at = block.next(at)) {

@@ -8,6 +8,7 @@
  *    applied.
  */
 import { keyBytesOf, type Schema } from '@ringwatch/metrics';
+import { intern } from '@ringwatch/promql/internal';
 
 /** Limits on the number of schemas and on the memory of their keys. */
 export const SCHEMAS_MAX = 100_000;
@@ -60,7 +61,9 @@ export class LoggedSchemas {
     return keys.length === columns ? this.restore({ hash, keys, lastIndex: index, hosts: 0 }) : undefined;
   }
 
-  restore(schema: KnownSchema): KnownSchema {
+  /** Every agent has its own schema, but a fleet shares most keys. */
+  restore(known: KnownSchema): KnownSchema {
+    const schema = { ...known, keys: known.keys.map(intern) };
     this.#byHash.set(schema.hash, schema);
     this.#bytes += keyBytesOf(schema);
     return schema;

@@ -49,8 +49,6 @@ export interface LeaderOptions {
   readonly targets: Pick<Targets, 'trimMax' | 'watermarks' | 'storesSamples' | 'deletedIndex'>;
   /** Returns the ID of the main shared target in the log, or undefined if there is only a local target. */
   readonly sharedTarget: () => string | undefined;
-  /** Allocates the buffer for an entry. */
-  readonly allocate: (bytes: number) => Buffer;
   readonly defer: (run: () => void) => void;
   readonly settings: (logged: PartitionSettings) => PartitionSettings;
   readonly seriesLimits: () => SeriesLimits;
@@ -163,11 +161,11 @@ export class Leader {
   }
 
   async #store(selections: readonly Selection[]): Promise<Outcome> {
-    const { log, clock, allocate, retained, state } = this.#options;
+    const { log, clock, retained, state } = this.#options;
     // Invariant 4.
     if (this.#changing !== undefined) await this.#changing;
     const knows = (hash: string): boolean => this.#isKnown(hash);
-    const entry = gatheredEntry(selections, clock.nowMs(), { knows, allocate });
+    const entry = gatheredEntry(selections, clock.nowMs(), { knows });
     roundReports(entry, state);
     const index = await log.propose(entry);
     const count = selections.reduce((sum, { records }) => sum + records.length, 0);

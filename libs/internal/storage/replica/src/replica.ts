@@ -16,7 +16,6 @@ import { checkIntegers, Fault } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type AppliedEntry, type PartitionState } from '@ringwatch/partition';
 import { Leader } from './leader.ts';
-import { EntryMemory } from './log/entry-memory.ts';
 import { LeaderClock } from './log/leader-clock.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import { SwitchingTargets, type NextStore } from './flush/switching-targets.ts';
@@ -120,13 +119,11 @@ export class PartitionReplica {
     if (this.#leadership.leader !== undefined || this.#leadership.stopFault !== undefined) return;
     const { clock, state, log, logger, defer, settings } = this.#options;
     const { retainedMs = RETAINED_MS, seriesLimits = () => DEFAULT_LIMITS } = this.#options;
-    const memory = new EntryMemory(true);
     const leader = new Leader({
       logger,
       state,
       log,
       defer,
-      allocate: (bytes) => memory.allocate(bytes),
       settings,
       seriesLimits,
       seriesBudget: this.#options.seriesBudget,

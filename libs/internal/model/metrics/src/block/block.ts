@@ -37,6 +37,8 @@ export function padded(bytes: number): number {
 
 /** An entry of a block's schema table. It is read in place, because many recent blocks stay in memory. */
 export class BlockSchema {
+  #hex: string | undefined;
+
   /** @param at the entry's offset in the block. */
   constructor(
     private readonly bytes: Buffer,
@@ -45,6 +47,12 @@ export class BlockSchema {
 
   get hash(): Buffer {
     return this.bytes.subarray(this.at, this.at + SCHEMA_HASH_BYTES);
+  }
+
+  /** The hash as in a `Schema`. */
+  get hex(): string {
+    this.#hex ??= this.bytes.toString('hex', this.at, this.at + SCHEMA_HASH_BYTES);
+    return this.#hex;
   }
 
   /** Number of float64 values in each record of this schema. */

@@ -36,7 +36,6 @@ export interface SampleEntryOptions {
   /** The leader's time, in Unix milliseconds. */
   readonly timeMs: number;
   readonly metadata?: readonly MetricMetadata[];
-  readonly allocate?: (bytes: number) => Buffer;
 }
 
 const REFERENCE_BYTES_MAX = 5;
@@ -113,10 +112,10 @@ export class SampleEntryWriter {
   }
 
   finish(options: SampleEntryOptions): Buffer {
-    const { asOf, copiedFrom = 0, timeMs, metadata = [], allocate = Buffer.allocUnsafeSlow } = options;
+    const { asOf, copiedFrom = 0, timeMs, metadata = [] } = options;
     const json = metadata.length === 0 ? '' : JSON.stringify(metadata);
     const metadataBytes = Buffer.byteLength(json);
-    const entry = allocate(ENTRY_HEADER_BYTES + BLOCK_HEADER_BYTES + out.at + metadataBytes);
+    const entry = Buffer.allocUnsafeSlow(ENTRY_HEADER_BYTES + BLOCK_HEADER_BYTES + out.at + metadataBytes);
     writeEntryHeader(entry, 'samples', timeMs);
     let at = ENTRY_HEADER_BYTES;
     for (const number of [asOf, copiedFrom, this.#firstMs, this.#lastMs])

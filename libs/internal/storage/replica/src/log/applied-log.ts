@@ -12,7 +12,7 @@ export class AppliedLog {
   readonly retained: RetainedLog;
   /** False while the replica applies the entries that its log held at the start. */
   isStarted = false;
-  readonly #memory = new EntryMemory(false);
+  readonly #memory = new EntryMemory();
   readonly late = new LateReports();
   readonly logged: LoggedSpans;
   readonly revisions: WindowRevisions;
@@ -34,11 +34,10 @@ export class AppliedLog {
   apply(index: number, data: Buffer): AppliedEntry {
     const { state, log, clock } = this.options;
     // The next maintenance would evict the old entries of a replay.
-    const isCached = this.isStarted || state.timeMs >= clock.nowMs() - RECENT_MS;
-    // Only this leader's proposals are shared. Other entries arrive in one buffer with those of other
-    // partitions.
-    const needsCopy = isCached && !(data.buffer instanceof SharedArrayBuffer);
-    const applied = state.apply(index, needsCopy ? this.#memory.copy(data) : data);
+    const isRecent = this.isStarted || state.timeMs >= clock.nowMs() - RECENT_MS;
+    const isCached = isRecent && this.retained.hasReaders;
+    // The entries of other leaders arrive in one buffer with those of other partitions.
+    const applied = state.apply(index, isCached ? this.#memory.adopt(data) : data);
     const entry = this.retained.add(applied, data.length, isCached);
     if (state.seriesDeletions.lastIndex === index)
       this.late.delete(state.seriesDeletions.tombstonesAfter(index - 1));

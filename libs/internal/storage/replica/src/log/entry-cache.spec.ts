@@ -43,8 +43,10 @@ test('a dropped entry frees its bytes, and the later entries of its partition ke
 });
 
 test('memory for entries is aligned to 8 bytes and overlaps no other', () => {
-  const memory = new EntryMemory(true);
-  const entries = [1, 8, 13, 100_000, 24, 200_000].map((bytes) => memory.allocate(bytes).fill(bytes % 251));
+  const memory = new EntryMemory();
+  const entries = [1, 8, 13, 100_000, 24, 200_000, 300_000].map((bytes) =>
+    memory.adopt(Buffer.alloc(1 + bytes, bytes % 251).subarray(1)),
+  );
   expect(entries.map(({ byteOffset }) => byteOffset % 8)).toEqual(entries.map(() => 0));
   expect(entries.every((entry) => entry.every((byte) => byte === entry.length % 251))).toBe(true);
 });

@@ -8,27 +8,15 @@ const SLAB_BYTES = 512 * 1024;
 export class EntryMemory {
   #slab: Buffer = Buffer.alloc(0);
 
-  /**
-   * @param isShared other threads can use the entries. The garbage collector ignores the size of such memory.
-   */
-  constructor(private readonly isShared: boolean) {}
-
-  /** Allocates a buffer for a new entry. It is 8-byte aligned. */
-  allocate(bytes: number): Buffer {
-    if (bytes > SLAB_BYTES / 2) return this.#create(bytes);
-    if (bytes > this.#slab.length) this.#slab = this.#create(SLAB_BYTES);
-    const memory = this.#slab.subarray(0, bytes);
-    this.#slab = this.#slab.subarray(Math.ceil(bytes / 8) * 8);
-    return memory;
-  }
-
-  copy(entry: Buffer): Buffer {
-    const memory = this.allocate(entry.length);
+  /** Returns the entry in a buffer that it shares with no entry of another partition. It is 8-byte aligned. */
+  adopt(entry: Buffer): Buffer {
+    const { length } = entry;
+    if (length === entry.buffer.byteLength) return entry;
+    if (length > SLAB_BYTES / 2) return Buffer.from(new Uint8Array(entry).buffer);
+    if (length > this.#slab.length) this.#slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
+    const memory = this.#slab.subarray(0, length);
+    this.#slab = this.#slab.subarray(Math.ceil(length / 8) * 8);
     memory.set(entry);
     return memory;
-  }
-
-  #create(bytes: number): Buffer {
-    return this.isShared ? Buffer.from(new SharedArrayBuffer(bytes)) : Buffer.allocUnsafeSlow(bytes);
   }
 }

@@ -48,10 +48,30 @@ test.each([
   const index = await log.propose(reportsEntry(encodeBlock([loadReport('a', 2)]), 2 * minuteMs));
   retained.uncacheFlushed(0, 2.5 * minuteMs);
   expect(retained.isCached(index)).toBe(true);
-  retained.uncacheFlushed(0, 5 * minuteMs);
+  retained.uncacheFlushed(0, 3.25 * minuteMs);
   expect(retained.isCached(index)).toBe(isCached);
-  retained.uncacheFlushed(0, 13 * minuteMs);
+  retained.uncacheFlushed(0, 3.5 * minuteMs);
   expect(retained.isCached(index)).toBe(false);
+});
+
+test('entries are cached only for a minute after a read', async () => {
+  const state = new PartitionState({ newHostsPerHourMax: 1, newSchemasPerHostHourMax: 1 });
+  const clock = new FakeClock();
+  const log = new MemoryLog();
+  const applied = new AppliedLog({ state, log, cache: new EntryCache(), clock }, () => undefined);
+  const { retained } = applied;
+  log.replica = applied;
+  applied.isStarted = true;
+  const append = (second: number) =>
+    log.propose(reportsEntry(encodeBlock([loadReport('a', second)]), clock.nowMs()));
+  retained.uncacheFlushed(0, clock.nowMs());
+  expect(retained.isCached(await append(1))).toBe(true);
+  await clock.advance(60_000);
+  retained.uncacheFlushed(0, clock.nowMs());
+  const unread = await append(2);
+  expect(retained.isCached(unread)).toBe(false);
+  expect(await retained.read(unread, 1, 'feed')).toMatchObject([{ index: unread }]);
+  expect(retained.isCached(await append(3))).toBe(true);
 });
 
 test('a replay caches only its recent entries, and each in memory of its own partition', async () => {
@@ -62,7 +82,8 @@ test('a replay caches only its recent entries, and each in memory of its own par
   log.replica = applied;
   const agesMs = [600_000, 300_000, 2_000, 1_000, 0];
   const entries = agesMs.map((ageMs, i) =>
-    reportsEntry(encodeBlock([loadReport('a', i + 1)]), clock.nowMs() - ageMs),
+    // A small copy lies in Node's pool, among other data.
+    Buffer.from(reportsEntry(encodeBlock([loadReport('a', i + 1)]), clock.nowMs() - ageMs)),
   );
   for (const entry of entries) await log.propose(entry);
   expect([1, 2, 3, 4, 5].filter((index) => applied.retained.isCached(index))).toEqual([4, 5]);

@@ -33,12 +33,10 @@ export const READ_BYTES = 128 * 1024;
 /** The minimum size of a read from the log's files, which has a higher fixed cost. */
 const READ_BACK_BYTES = 1024 * 1024;
 
-/** A subscriber usually resumes within this time. */
+/** A subscriber usually resumes, and a dashboard refreshes, within this time. */
 export const RECENT_MS = 60_000;
 /** A burst, such as the buffers of a returning fleet, would leave its peak in the allocator for good. */
 const RECENT_BYTES_MAX = 256 * 1024;
-/** After a query of older entries, the unflushed entries stay cached for this long. */
-const QUERIED_MS = 10 * 60_000;
 
 /** An applied entry with the schemas of its block, when it carries reports. */
 export interface RetainedEntry extends AppliedEntry {
@@ -48,6 +46,11 @@ export interface RetainedEntry extends AppliedEntry {
 export class RetainedLog {
   readonly ledger = new Ledger();
   readonly samples: SampleIndex;
+  /**
+   * False if no entry was read for RECENT_MS. Cached entries outlive the young generation, so they cause
+   * full collections.
+   */
+  hasReaders = true;
   #newestReports = 0;
   /** The newest entries, without gaps, by index. */
   readonly #cached = new Map<number, { readonly entry: RetainedEntry; readonly bytes: number }>();
@@ -55,7 +58,10 @@ export class RetainedLog {
   #cachedFrom: number;
   /** The first entry within RECENT_MS and RECENT_BYTES_MAX. */
   #recentFrom = 0;
+  /** Whether any entry was read since the last maintenance, and whether a query read older entries. */
+  #isRead = true;
   #isQueried = false;
+  #readMs = -Infinity;
   #queriedMs = -Infinity;
   /** The statuses of the retained entries that have a report with a status other than `accepted`. */
   readonly #statuses = new Map<number, Uint8Array>();
@@ -113,11 +119,14 @@ export class RetainedLog {
    */
   uncacheFlushed(index: number, nowMs: number): void {
     if (this.#isQueried) this.#queriedMs = nowMs;
+    if (this.#isRead) this.#readMs = nowMs;
     this.#isQueried = false;
+    this.#isRead = false;
+    this.hasReaders = nowMs - this.#readMs < RECENT_MS;
     const { ledger, state } = this;
     const byAge = ledger.since(nowMs - RECENT_MS) ?? state.appliedIndex + 1;
     this.#recentFrom = Math.max(byAge, ledger.newest(RECENT_BYTES_MAX) ?? state.appliedIndex);
-    const keepsUnflushed = nowMs - this.#queriedMs < QUERIED_MS;
+    const keepsUnflushed = nowMs - this.#queriedMs < RECENT_MS;
     this.#uncacheBefore(keepsUnflushed ? Math.min(index + 1, this.#recentFrom) : this.#recentFrom);
   }
 
@@ -141,6 +150,8 @@ export class RetainedLog {
     bytesMax = READ_BYTES,
     purpose: 'query' | 'flush' | 'feed' = 'query',
   ): Promise<readonly RetainedEntry[]> {
+    this.#isRead = true;
+    this.hasReaders = true;
     if (purpose === 'query' && from < this.#recentFrom) this.#isQueried = true;
     if (from >= this.#cachedFrom) return this.#readCached(from, bytesMax);
     // The log may start with Raft's own entries, and may have dropped those before our first entry.
@@ -172,10 +183,9 @@ export class RetainedLog {
 
   /** A missing schema is returned without keys. Its reports are not counted anywhere. */
   #schemasOf({ entry }: AppliedEntry): readonly Schema[] {
-    return (blockIn(entry)?.schemas ?? []).map((named) => {
-      const hash = named.hash.toString('hex');
-      return this.state.schemas.get(hash) ?? { hash, keys: [] };
-    });
+    return (blockIn(entry)?.schemas ?? []).map(
+      ({ hex }) => this.state.schemas.get(hex) ?? { hash: hex, keys: [] },
+    );
   }
 
   #uncacheBefore(end: number): void {

@@ -32,7 +32,6 @@ export interface SampleProposerOptions {
   readonly state: PartitionState;
   readonly log: ReplicaLog;
   readonly retained: Pick<RetainedLog, 'statusesOf'>;
-  readonly allocate: (bytes: number) => Buffer;
   readonly seriesLimits: () => SeriesLimits;
   readonly seriesBudget?: SeriesBudget | undefined;
   readonly onSampleConflict?: OnConflict | undefined;
@@ -77,7 +76,7 @@ export class SampleProposer {
     given: readonly MetricMetadata[],
     attempt = 1,
   ): Promise<number> {
-    const { state, log, retained, allocate, nowMs } = this.options;
+    const { state, log, retained, nowMs } = this.options;
     const routed = slices.filter((slice) => this.#admitRoute(slice));
     const metadata = state.metadata.changesOf(given);
     const writer = new SampleEntryWriter();
@@ -86,7 +85,7 @@ export class SampleProposer {
     let index = state.appliedIndex;
     try {
       if (metadata.length > 0 || encoded.some(({ count }) => count > 0))
-        index = await log.propose(writer.finish({ asOf: index, timeMs: nowMs(), metadata, allocate }));
+        index = await log.propose(writer.finish({ asOf: index, timeMs: nowMs(), metadata }));
     } catch (error) {
       const halves = error instanceof Fault && error.reason === 'entry_too_large' && halve(routed, metadata);
       if (halves === false) throw error;
