@@ -29,6 +29,7 @@ interface PacedBatch {
 
 export class CommitTick {
   #waiting: (() => void)[] = [];
+  #ticks = 0;
   /** The monotonic times at which the first and the last waiting batch arrived. */
   #firstMs = 0;
   #lastMs = 0;
@@ -40,14 +41,15 @@ export class CommitTick {
   /** Returns the function that stores the batches of one stream. */
   pace<Batch extends PacedBatch, Ack>(store: (batch: Batch) => Promise<Ack>): (batch: Batch) => Promise<Ack> {
     let lastMs = -Infinity;
-    let waitsIn: readonly unknown[] | undefined;
+    /** A reference to the list would keep all its batches alive until the stream's next one. */
+    let waitsForTick = -1;
     return (batch) => {
       const nowMs = this.clock.monotonicMs();
       const isPaced = batch.sharesCommit === true && nowMs - lastMs >= PAUSE_MS;
       lastMs = nowMs;
       const sharesCommit = isPaced && this.#countPaced(nowMs) >= PACED_PER_SECOND_MIN;
-      if (!sharesCommit && waitsIn !== this.#waiting) return store(batch);
-      waitsIn = this.#waiting;
+      if (!sharesCommit && waitsForTick !== this.#ticks) return store(batch);
+      waitsForTick = this.#ticks;
       return new Promise((resolve) => this.#wait(() => resolve(store(batch))));
     };
   }
@@ -80,6 +82,7 @@ export class CommitTick {
     if (mayWait && nowMs - this.#lastMs < QUIET_MS) return this.#scheduleTick();
     const released = this.#waiting;
     this.#waiting = [];
+    this.#ticks++;
     for (const release of released) release();
   }
 }
