@@ -6,9 +6,10 @@
  *    Prometheus evaluates the built-in rules too. The senders do not count.
  * 2. A short run has no flush, because ringwatch's clock is set back to the start of a window. The later work
  *    is measured separately and added once per store. Prometheus' compaction is not added.
- * 3. A run fails unless every server keeps pace, and its queries find every sample.
+ * 3. A new cluster balances its leaders after a minute, and agents then reconnect. The warm-up outlasts that.
+ * 4. A run fails unless every server keeps pace, and its queries find every sample.
  *
- * usage: npm run bench -- fleet [--loads agents,write,scrape] [--hosts 200] [--warm 50] [--seconds 45]
+ * usage: npm run bench -- fleet [--loads agents,write,scrape] [--hosts 200] [--warm 100] [--seconds 45]
  *   [--servers single,three,prometheus,victoria]
  * Further servers are `one` and `redis`. `single@CHECKOUT` runs another build.
  * `--warm 1200 --seconds 600` measures a whole window, with a full log.
@@ -37,7 +38,7 @@ const { values: flags } = parseArgs({
     loads: { type: 'string', default: 'agents,write,scrape' },
     servers: { type: 'string', default: 'single,three,prometheus,victoria' },
     hosts: { type: 'string', default: '200' },
-    warm: { type: 'string', default: '50' },
+    warm: { type: 'string', default: '100' },
     seconds: { type: 'string', default: '45' },
   },
 });
