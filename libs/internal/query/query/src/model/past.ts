@@ -46,8 +46,11 @@ const NO_LABELS: HostLabels = {};
 
 /** The lists are valid until the next entry. */
 export function pastOf(host: HostRecord): Past {
-  const { hostId, labels = NO_LABELS, past } = host;
+  const { hostId, labels: present = NO_LABELS, past } = host;
   const { periods, runs, endsMs } = past.times;
+  // Every selector compares the two, which is quick for one object.
+  const newest = periods.at(-1)?.labels;
+  const labels = newest !== undefined && sameLabels(newest, present) ? newest : present;
   const unreadBeforeMs = past.stored === 'has' ? runs[0]?.firstMs : undefined;
   const { isDormant } = past;
   return { hostId, labels, periods, runs, endsMs, isDormant, unreadBeforeMs, lagMs: lagMsOf(host) };

@@ -92,12 +92,12 @@ export class Planner<R extends Selector> {
     return slices;
   }
 
-  async findPasts(this: Planner<Selector & PastRequest>): Promise<Past[]> {
+  async findPasts(this: Planner<Selector & PastRequest>, next = this.#whole): Promise<Past[]> {
     const found: Past[] = [];
     let slices = this.#initialSlices();
     for (const source of this.context.sources.stored)
       if (source.pasts !== undefined && slices.length > 0)
-        slices = await source.pasts(this.#readOf(source, slices), found);
+        slices = await source.pasts(this.#readOf(source, slices), found, next);
     return found;
   }
 
@@ -122,7 +122,7 @@ export class Planner<R extends Selector> {
       readPasts: (needs, { startMs, endMs } = request) => {
         const { matchers, scope, hostIds } = request;
         const reported = { startMs, endMs, matchers, scope, hostIds, origin: 'reported', needs } as const;
-        return new Planner(context, reported).findPasts();
+        return new Planner(context, reported).findPasts(this.#whole);
       },
       listStored: async (inner, listing) => {
         await new Planner(context, inner).list(stored, listing);

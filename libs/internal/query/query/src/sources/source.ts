@@ -25,8 +25,12 @@ export interface Source {
   select(read: SourceRead<SeriesRequest>): Claim | Promise<Claim>;
   /** Adds the matching series to the listing. @returns the remaining slices. */
   list?(read: SourceRead<ListRequest>, listing: Listing): Promise<readonly Slice[]>;
-  /** Adds the pasts of the reporting hosts that the request needs. @returns the remaining slices. */
-  pasts?(read: SourceRead<Selector & PastRequest>, found: Past[]): Promise<readonly Slice[]>;
+  /**
+   * Adds the pasts of the reporting hosts that the request needs.
+   * @param next the slice that the query selects afterwards.
+   * @returns the remaining slices.
+   */
+  pasts?(read: SourceRead<Selector & PastRequest>, found: Past[], next: Slice): Promise<readonly Slice[]>;
   /** Yields the hosts that no other source names. */
   hosts?(context: SourceContext, request: CohortsRequest): AsyncIterable<CohortsBatch>;
   /** Yields the revisions that validate cached results. A copy of another source's data needs none. */

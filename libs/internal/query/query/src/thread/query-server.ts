@@ -118,6 +118,8 @@ export class QueryServer {
 
   #feed(head: Head, batch: FeedBatch): void {
     head.apply(batch);
+    // The main thread's next batch can then reuse these pages.
+    (batch.cells.buffer as ArrayBuffer).transfer(0);
     if (Math.abs(batch.nowMs - this.#headUsageSentMs) < HEAD_USAGE_EVERY_MS) return;
     this.#headUsageSentMs = batch.nowMs;
     this.port.postMessage({ type: 'head-usage', usage: head.usage });

@@ -6,6 +6,7 @@
  * 2. A query that is cancelled or times out fails at once, and its reads stop at once. Its evaluation stops
  *    at the end of the current time slice.
  */
+import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { PartitionReader } from '../port/partition-reader.ts';
@@ -38,6 +39,8 @@ const MIB = 1024 * 1024;
 const HEAP_BASE_MIB = 512;
 /** Dead arrays of samples keep their memory until a minor collection, so these must be frequent. */
 const YOUNG_HEAP_MIB = 12;
+/** A third of that. With V8's first size, a rule's series would survive into the old generation. */
+const SEMI_SPACE_MIB = 4;
 
 export interface QueryWorker extends ThreadPort<FromQueryThread, ToQueryThread> {
   once(event: 'error' | 'exit', listener: (cause: unknown) => void): unknown;
@@ -78,6 +81,8 @@ export function workerAt(url: URL): QueryThreadOptions['spawn'] {
       Math.max(limits.sharedBytesMax, 2 * limits.memoryBytesMax) + resultCacheBytes + headLimitBytes;
     const maxOldGenerationSizeMb = HEAP_BASE_MIB + Math.ceil(heapBytes / MIB);
     const resourceLimits = { maxOldGenerationSizeMb, maxYoungGenerationSizeMb: YOUNG_HEAP_MIB };
+    // It applies to the threads that start from now on.
+    setFlagsFromString(`--min-semi-space-size=${SEMI_SPACE_MIB}`);
     return new Worker(url, { workerData, resourceLimits });
   };
 }

@@ -18,30 +18,37 @@ export class ReadIndex {
    * all that it serves.
    * @returns a gap for each partition where that cannot be confirmed.
    */
-  async catchUp(partition?: number): Promise<readonly Missing[]> {
-    if (partition !== undefined && !this.partitions.local.has(partition))
-      return [
-        { what: 'recent', why: `this broker has no replica of partition ${partition}`, cause: 'unavailable' },
-      ];
-    const wanted = [...this.partitions.local].filter(([open]) =>
-      partition === undefined ? this.partitions.serves(open) : open === partition,
-    );
-    const asked = wanted.map(([, hosted]) => hosted);
-    // Checked first: once a gap is closed, the wait below covers the reports that closed it.
-    const gap = this.clusterGap();
-    const searchGap = await this.finder.awaitSearch(wanted.map(([open]) => open));
-    const behind = await Promise.all(asked.map((hosted) => hosted.catchUp()));
-    await Promise.all(asked.map(({ replica }) => replica.reader.awaitStores()));
-    if (this.pasts.isPending)
-      await Promise.all(
-        wanted.flatMap(([open], i) => (behind[i] === undefined ? this.pasts.awaitFirstPass(open) : [])),
-      );
-    return [...behind, gap, searchGap].filter((missing) => missing !== undefined);
+  catchUp(partition?: number): Promise<readonly Missing[]> {
+    return partition === undefined ? this.#catchUpAll() : this.#catchUpOne(partition);
   }
 
   /** True if this broker has applied every acknowledged entry of its replicas, without any wait. */
   areCurrent(): boolean {
     for (const { isCurrent } of this.partitions.local.values()) if (!isCurrent) return false;
     return this.clusterGap() === undefined && !this.finder.isPending && !this.pasts.isPending;
+  }
+
+  async #catchUpAll(): Promise<readonly Missing[]> {
+    const served = this.partitions.local.keys().filter((partition) => this.partitions.serves(partition));
+    const gap = this.clusterGap();
+    const gaps = await Promise.all(served.map((partition) => this.#catchUpOne(partition)));
+    const distinct = new Map([gap ?? [], ...gaps].flat().map((missing) => [missing.why, missing]));
+    return [...distinct.values()];
+  }
+
+  /** Hot path: a query calls it for every partition. */
+  async #catchUpOne(partition: number): Promise<readonly Missing[]> {
+    const hosted = this.partitions.local.get(partition);
+    if (hosted === undefined)
+      return [
+        { what: 'recent', why: `this broker has no replica of partition ${partition}`, cause: 'unavailable' },
+      ];
+    // Checked first: once a gap is closed, the wait below covers the reports that closed it.
+    const gap = this.clusterGap();
+    const searchGap = await this.finder.awaitSearch([partition]);
+    const behind = await hosted.catchUp();
+    await hosted.replica.reader.awaitStores();
+    if (behind === undefined) await this.pasts.awaitFirstPass(partition);
+    return [behind, gap, searchGap].filter((missing) => missing !== undefined);
   }
 }

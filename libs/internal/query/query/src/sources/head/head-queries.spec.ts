@@ -7,6 +7,7 @@ import { ask, PARTITIONS, QueryBench, reportOf, type StoreKind } from '../../que
 import { Pacer } from '../../runtime/pacer.ts';
 import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
 import { HeadCursor } from './head-cursor.ts';
+import { HeadFeed } from './head-feed.ts';
 import { ReplicaFeed } from './replica-feed.ts';
 
 function open(kind: StoreKind = 'local', hasHead = true) {
@@ -35,6 +36,16 @@ function open(kind: StoreKind = 'local', hasHead = true) {
 
 const pods = (count: number, more = {}) =>
   Array.from({ length: count }, (_, i) => ({ __name__: 'm', instance: 'x', pod: `${i}`, ...more }));
+
+test('a selector of one instance passes the read barrier once', async () => {
+  const { values, warmUp, write } = open();
+  await write([{ __name__: 'one', instance: 'x:9100' }]);
+  await warmUp();
+  const barriers = vi.spyOn(HeadFeed.prototype, 'barrier');
+  onTestFinished(() => barriers.mockRestore());
+  expect(await values('one{instance="x:9100"}')).toEqual([1]);
+  expect(barriers).toHaveBeenCalledOnce();
+});
 
 describe.each(['local', 'shared'] as const)('with a %s store', (kind) => {
   test('recent queries and listings read neither the log nor the store', async () => {

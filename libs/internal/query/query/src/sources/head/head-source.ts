@@ -77,12 +77,17 @@ export class HeadSource implements Source, HeadView {
     return remaining;
   }
 
-  async pasts(read: SourceRead<Selector & PastRequest>, found: Past[]): Promise<readonly Slice[]> {
+  async pasts(
+    read: SourceRead<Selector & PastRequest>,
+    found: Past[],
+    next: Slice,
+  ): Promise<readonly Slice[]> {
     const { context, request } = read;
+    // One barrier then serves both reads.
+    await this.pass(context.partitionsOf(next.hostIds));
     const remaining: Slice[] = [];
     for (const slice of read.slices) {
       const partitions = slice.partitions ?? context.partitionsOf(slice.hostIds);
-      await this.pass(partitions);
       const lacking = partitions.filter((partition) => this.headOf(partition) === undefined);
       if (lacking.length > 0) remaining.push({ ...slice, partitions: lacking });
       for (const partition of partitions) {
