@@ -3,7 +3,8 @@
  *
  * 1. Each request has its own number, from which the workload derives its time and host.
  * 2. Result caches and compression are off.
- * 3. Servers take turns. A figure is the median of three rounds, minus the server's lowest idle CPU rate.
+ * 3. Servers take turns, in alternating order. A figure is the median of three rounds, minus the server's
+ *    lowest idle CPU rate.
  */
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
@@ -13,10 +14,12 @@ import { formOf, send, type ApiRequest } from '../src/prometheus/api-client.ts';
 import { findDifference } from '../src/prometheus/compare-responses.ts';
 
 const ROUNDS = 3;
-const ROUND_MS = 250;
+/** One full collection would double the cost of a much shorter round. */
+const ROUND_MS = 1_000;
 const WARM_UP_REQUESTS = 1_500;
 const IDLE_TIMEOUT_MS = 20_000;
-const WARM_UP: ApiRequest = { path: 'query', params: { query: '1+1' } };
+/** A selector also warms the read barrier up. */
+const WARM_UP: ApiRequest = { path: 'query', params: { query: 'no_such_metric' } };
 
 export interface Target {
   readonly name: string;
@@ -63,9 +66,12 @@ export class CpuComparison {
     let products = targets.map(() => 1);
     for (const query of queries) {
       const rounds = targets.map((): number[] => []);
-      for (let round = 0; round < ROUNDS; round++)
-        for (const [i, target] of targets.entries())
-          rounds[i]?.push(await this.#runRound(target, query, idleCores[i] as number));
+      for (let round = 0; round < ROUNDS; round++) {
+        for (let turn = 0; turn < targets.length; turn++) {
+          const i = round % 2 === 0 ? turn : targets.length - 1 - turn;
+          rounds[i]?.push(await this.#runRound(targets[i] as Target, query, idleCores[i] as number));
+        }
+      }
       const medians = rounds.map((costs) => costs.toSorted((a, b) => a - b)[ROUNDS >> 1] as number);
       this.#print(query, targets, medians);
       products = products.map((product, i) => product * (medians[i] as number));

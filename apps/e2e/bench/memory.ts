@@ -1,7 +1,7 @@
 /**
  * The footprint of `ringwatch start`, with its defaults and with `--single`. The argument `agent` compares
  * the agent with node exporter instead. `--release` compares the default start, or the agent, with that of a
- * built checkout.
+ * built checkout. The argument `aged` needs it, and compares two brokers: see aged-broker.ts.
  *
  * 1. Each system has a new folder, this machine as its only host, and the built-in rules. All its processes
  *    count, including the launcher. Both run on this Node, without a compile cache.
@@ -9,7 +9,7 @@
  * 3. The systems start one after another, and then idle side by side. Idle CPU is that of each system's
  *    second minute, and memory is the mean of that minute.
  *
- * usage: npm run bench -- memory [agent [--seconds 30]] [--release ABSOLUTE_PATH] [--rounds N]
+ * usage: npm run bench -- memory [aged | agent [--seconds 30]] [--release ABSOLUTE_PATH] [--rounds N]
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -25,6 +25,7 @@ import { freePortBase } from '../src/launcher.ts';
 import { anonymousMibOf, cpuSecondsOf, descendantsOf } from '../src/process-usage.ts';
 import { ROOT } from '../src/system.ts';
 import { until } from '../src/until.ts';
+import { compareAgedBrokers } from './aged-broker.ts';
 import { compareWithRelease, measureFootprints } from './agent-footprint.ts';
 
 const MINUTE_MS = 60_000;
@@ -140,6 +141,10 @@ async function compareSystems(release: string, round: number): Promise<Record<st
 }
 
 function measure(round: number): Promise<object> {
+  if (positionals[0] === 'aged') {
+    if (flags.release === undefined) throw new Error('memory aged needs --release with a built checkout');
+    return compareAgedBrokers(flags.release);
+  }
   if (positionals[0] !== 'agent')
     return flags.release === undefined ? measureSystems() : compareSystems(flags.release, round);
   if (flags.release === undefined) return measureFootprints();

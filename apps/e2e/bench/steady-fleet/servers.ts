@@ -89,7 +89,11 @@ async function startRingwatch(name: string, folder: string, options: ServerOptio
   const place = ['--data', join(folder, 'data'), '--port-base', String(await freePortBase())];
   const main = resolve(checkout, 'apps/cli/bundle/main.js');
   const child = spawn(process.execPath, [main, 'start', '--json', ...place, ...flags], {
-    env: { ...userEnvironment(), ...shiftedClockIn(folder, options.shiftMs) },
+    env: {
+      ...userEnvironment(),
+      NODE_OPTIONS: writeClockPreload(folder),
+      FIXTURE_CLOCK_OFFSET_MS: String(options.shiftMs),
+    },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const closed = once(child, 'close');
@@ -115,10 +119,13 @@ async function startRingwatch(name: string, folder: string, options: ServerOptio
   };
 }
 
-/** The preloaded file is JavaScript, because stripping types would add to the memory of every thread. */
-function shiftedClockIn(folder: string, shiftMs: number): NodeJS.ProcessEnv {
+/**
+ * The preloaded file is JavaScript, because stripping types would add to the memory of every thread.
+ * @returns the value of NODE_OPTIONS.
+ */
+export function writeClockPreload(folder: string): string {
   const file = join(folder, 'shifted-clock.mjs');
   const source = readFileSync(new URL('../../src/upgrade/shifted-clock.ts', import.meta.url), 'utf8');
   writeFileSync(file, stripTypeScriptTypes(source));
-  return { NODE_OPTIONS: `--import=${pathToFileURL(file).href}`, FIXTURE_CLOCK_OFFSET_MS: String(shiftMs) };
+  return `--import=${pathToFileURL(file).href}`;
 }
