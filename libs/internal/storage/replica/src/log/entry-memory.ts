@@ -8,7 +8,7 @@ const SLAB_BYTES = 512 * 1024;
 export class EntryMemory {
   #slab: Buffer = Buffer.alloc(0);
 
-  /** Returns the entry in a buffer that it shares with no entry of another partition. It is 8-byte aligned. */
+  /** Returns the entry in 8-byte aligned memory that it shares with no other partition. */
   adopt(entry: Buffer): Buffer {
     const { length } = entry;
     if (length === entry.buffer.byteLength) return entry;
