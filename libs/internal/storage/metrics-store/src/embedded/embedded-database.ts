@@ -68,4 +68,18 @@ export class EmbeddedDatabase {
     notesSaved();
     await this.root.flushed;
   }
+
+  /**
+   * lmdb aborts its read transaction at once, but refuses reads only after the last sync. A read in between
+   * starts a timer that throws, so this clears the address by which lmdb recognises a closed file.
+   */
+  close(): Promise<void> {
+    const closeIdle = async (): Promise<void> => {
+      await Promise.allSettled([this.root.flushed]);
+      const closing = this.root.close();
+      (this.root as Root & { readonly env: { address: number } }).env.address = 0;
+      await closing;
+    };
+    return this.withFile(() => this.transactions.pause(closeIdle));
+  }
 }

@@ -1,6 +1,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
@@ -30,6 +31,29 @@ test('the second of two reports with one timestamp in a write is a conflict', as
   const outcomes = await store.write([report(WINDOW), report(WINDOW + 601), report(WINDOW, 2)], DAY);
   expect(outcomes).toMatchObject(['written', 'written', { kept: { timestamp: WINDOW } }]);
   await store.close();
+});
+
+test('reads during a close leave no timer that throws', async () => {
+  const [store] = await emptyStore();
+  await store.write([report(WINDOW)], DAY);
+  const outcomes = new Set<string>();
+  const closing = store.close();
+  // lmdb closes its file some microtasks after the call.
+  const { root } = store.parts.database;
+  const close = root.close.bind(root);
+  root.close = () => {
+    queueMicrotask(() => {
+      try {
+        outcomes.add(`read ${root.get('window')}`);
+      } catch (error) {
+        outcomes.add((error as Error).message);
+      }
+    });
+    return close();
+  };
+  await closing;
+  await delay(10);
+  expect([...outcomes]).toEqual(['Can not renew a transaction from a closed database']);
 });
 
 test('a window that gets late reports after it was merged is merged again', async () => {

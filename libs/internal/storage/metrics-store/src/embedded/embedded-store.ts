@@ -323,7 +323,7 @@ export class EmbeddedStore implements MetricsStore {
     await Promise.all([this.#deleted, ...this.#writing]);
     await this.#packer?.end();
     await this.#saveNotes();
-    await this.#database.withFile(() => this.#database.root.close());
+    await this.#database.close();
   }
 
   /** Deletes expired reports and samples; resolves with the number of reports. */
